@@ -60,13 +60,7 @@ private final class HangingRepository: BackupRepository {
 
 struct BackupArchiveTests {
     private let store = MemoryDiskStore()
-    private var archive: BackupArchive {
-        var archive = earlierArchive
-        archive.isUpgraded = true
-        return archive
-    }
-
-    private var earlierArchive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
+    private var archive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
 
     @discardableResult
     private func backUp(_ id: String, _ chunks: [Int: UInt8], since parent: String? = nil) throws -> Int {
@@ -178,8 +172,7 @@ struct BackupArchiveTests {
     func aRepairDoesNotReviveABackupThatIsDeletedMeanwhile(missing: String) throws {
         try backUp("a", [0: 1])
         try store.delete([missing])
-        var repairing = BackupArchive(HangingRepository(store, retries: false) { try delete("a") }, project: "p")
-        repairing.isUpgraded = true
+        let repairing = BackupArchive(HangingRepository(store, retries: false) { try delete("a") }, project: "p")
         try repairing.repairManifest(of: "a")
         #expect(store.names.isEmpty)
     }
@@ -205,19 +198,23 @@ struct BackupArchiveTests {
         #expect(try archive.backups() == ["a"])
     }
 
-    @Test func aBackupFromBeforeTheUpgradeHasNoSpareAndServesAsAParent() throws {
-        let manifest = try earlierArchive.create("a", of: PatternDisk([0: 1]), since: nil, details: .null) { _ in }
-        try earlierArchive.repairManifest(of: "a")
-        #expect(try archive.repository.get("p/backups/a") == manifest.encoded)
-        #expect(!store.names.contains("p/spare-backups/a"))
+    @Test func aBackupFromBeforeRelease1ServesAsAParent() throws {
+        // Its manifest has no checksum and no spare, and its fingerprints do not include the chunks' sizes.
+        try backUp("a", [0: 1])
+        let entry = IndexPage.Entry(slot: 0, hash: ChunkHash(of: PatternDisk.chunk(1)), fingerprint: ChunkHash(of: [1]))
+        let page = try archive.store(page: IndexPage(entries: [entry]).encoded).hash
+        let manifest = BackupManifest(
+            size: 3 << 30, details: .null, chunkCount: 1, addedBytes: 0, pages: [page, nil, nil])
+        try archive.manifests.delete("a")
+        try archive.repository.put("p/backups/a", manifest.encoded)
+        #expect(try restore("a") == [0: 1])
         #expect(try [backUp("b", [0: 1], since: "a"), backUp("c", [0: 1], since: "b")] == [0, 0])
     }
 
     @Test(arguments: [false, true], [false, true])
     func aTruncatedChunkIsReplacedAndNotReused(isIncremental: Bool, isEncrypted: Bool) throws {
         let plain = StoreRepository(store: store)
-        var archive = BackupArchive(plain, project: "p", key: isEncrypted ? try BackupKey() : nil)
-        archive.isUpgraded = true
+        let archive = BackupArchive(plain, project: "p", key: isEncrypted ? try BackupKey() : nil)
         _ = try archive.create("a", of: PatternDisk([0: 1, 1: 2]), since: nil, details: .null) { _ in }
         let hex = archive.name(ChunkHash(of: [UInt8](repeating: 1, count: Chunk.size))).hex
         let name = try #require(store.names.first { $0.hasSuffix(hex) })

@@ -26,7 +26,6 @@ final class MemoryTarget: Sendable {
     /// Packs hold four chunks of a `PatternDisk`.
     func cloud(key: BackupKey? = nil, through connection: Connection? = nil) -> BackupArchive {
         var archive = BackupArchive(connection ?? Connection(to: self), project: "p", key: key)
-        archive.isUpgraded = true
         archive.notices = DeletionNotices(of: archive, now: 0) { "\(UInt64.random(in: .min ... .max))" }
         archive.notices?.pauseMilliseconds = [0, 0]
         archive.limits.memory = TransferMemory()
@@ -39,17 +38,21 @@ final class MemoryTarget: Sendable {
     final class Connection: BackupRepository {
         typealias Around = @Sendable (_ request: String, _ number: Int, _ perform: () -> Void) throws -> Void
 
+        let takesPacks: Bool
         private let target: MemoryTarget
         private let around: Around
         private let log = Mutex<[String]>([])
 
-        init(to target: MemoryTarget, around: @escaping Around = { _, _, perform in perform() }) {
+        init(
+            to target: MemoryTarget, takesPacks: Bool = true,
+            around: @escaping Around = { _, _, perform in perform() }
+        ) {
+            self.takesPacks = takesPacks
             self.target = target
             self.around = around
         }
 
         var requests: [String] { log.withLock { $0 } }
-        var takesPacks: Bool { true }
 
         func get(_ name: String) throws -> [UInt8]? { try send("get \(name)")[name] }
         func size(of name: String) throws -> Int? { try send("size \(name)")[name]?.count }

@@ -135,9 +135,8 @@ struct PackTests {
         #expect(try target.cloud().restored("b") == thinned)
     }
 
-    @Test func singleChunksStayInUseAndAnEarlierReleaseHarmsNoPack() throws {
-        var earlier = target.cloud()
-        earlier.isUpgraded = false
+    @Test func singleChunksOfAnEarlierReleaseStayInUse() throws {
+        let earlier = target.cloud(through: MemoryTarget.Connection(to: target, takesPacks: false))
         try earlier.backUp("old", thinned)
         #expect(target.names("/packs/").isEmpty)
         #expect(try target.cloud().backUp("new", disk, since: "old") == 4)
@@ -145,11 +144,11 @@ struct PackTests {
         #expect(target.names("/packs/").count == 1)
 
         try earlier.backUp("other", [0: 2, 1: 9])
-        try earlier.remove("old")
+        try target.cloud().remove("old")
         #expect(try target.cloud().restored("new") == disk)
         for id in ["new", "full"] { try target.cloud().remove(id) }
         target.remove(target.names("/packs/"))
-        #expect(try earlier.restored("other") == [0: 2, 1: 9])
+        #expect(try target.cloud().restored("other") == [0: 2, 1: 9])
     }
 
     @Test func aBackupResumesWithoutReadingOrSendingWhatIsStored() throws {

@@ -50,7 +50,6 @@ struct SharedTargetTests {
         before: @escaping @Sendable (String) throws -> Void = { _ in }
     ) -> BackupArchive {
         var archive = BackupArchive(WatchedRepository(store, listed: listed, before: before), project: project)
-        archive.isUpgraded = true
         archive.notices = DeletionNotices(of: archive, now: now) { "\(UInt64.random(in: .min ... .max))" }
         archive.notices?.pauseMilliseconds = [0, 0]
         return archive

@@ -27,7 +27,6 @@ final class VolumeServiceTests: Sendable {
     private let events = Mutex<[JSONValue]>([])
     private let computeFaults = Mutex<[Fault]>([])
     private let isImageDeleted = Mutex(false)
-    private let hasOlderNodes = Mutex(false)
     private let current = Mutex<BlockStorageService?>(nil)
 
     private static let image = "7f6d9d0e-8f0a-4a59-9d1b-3f1f4f0c2a11"
@@ -73,8 +72,7 @@ final class VolumeServiceTests: Sendable {
         let compute = Service(name: "compute", routes: [notify], caller: { _ in nil }, challenge: { $0 }) { _, _ in
             .null
         }
-        var world = SimulatedProcess(time).makeWorld()
-        world.hasOlderNodes = { [unowned self] in hasOlderNodes.withLock { $0 } }
+        let world = SimulatedProcess(time).makeWorld()
         let configuration = BlockStorageConfiguration(
             database: place.path, directory: directory, nodeID: "node", hostName: "host",
             clusterKey: ClusterKey(secret: [1]),
@@ -175,31 +173,6 @@ final class VolumeServiceTests: Sendable {
             try self.send("POST", "v3/volume-transfers", ["transfer": ["volume_id": id]])
         }
         #expect(fault?.message.contains("being created") == true)
-    }
-
-    @Test func noBackupIsProtectedWhileAnOlderNodeCouldDeleteIt() throws {
-        let volume = JSONValue.string(try interrupted(after: .max, "POST", "volumes", ["volume": ["size": 1]]))
-        let backup = try interrupted(after: .max, "POST", "backups", ["backup": ["volume_id": volume]])
-        var point = RestorePoint(
-            id: RestorePointID("point"), projectID: "p", userID: "p", kind: .backup, serverID: ServerID("server"),
-            serverName: "server", server: [:], parts: [], size: 1, createdAt: 0)
-        point.status = .available
-        try service.context.write { [point] in try point.insert(in: $0.rows) }
-        let protected: JSONValue = ["ringfort:protected": "true"]
-        let requests: [(method: String, path: String, body: JSONValue)] = [
-            ("POST", "v3/restore_points/point/protect", .null),
-            ("PUT", "v3/backups/\(backup)", ["backup": ["metadata": protected]]),
-            ("POST", "v3/backups", ["backup": ["volume_id": volume, "metadata": protected]]),
-        ]
-        hasOlderNodes.withLock { $0 = true }
-        for (method, path, body) in requests {
-            let fault = #expect(throws: Fault.self) { try self.send(method, path, body) }
-            #expect(fault?.message.contains("once all nodes are upgraded") == true, "\(path)")
-        }
-        #expect(try !send("GET", "v3/backups/detail").text.contains("ringfort:protected"))
-        try send("PUT", "v3/backups/\(backup)", ["backup": ["metadata": ["owner": "ann"]]])
-        hasOlderNodes.withLock { $0 = false }
-        for (method, path, body) in requests { try send(method, path, body) }
     }
 
     @Test func revertingKeepsTheDiskSoThatOldDataIsNotPinned() throws {

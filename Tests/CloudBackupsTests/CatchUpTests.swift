@@ -26,9 +26,7 @@ import VirtualDisk
 
     deinit { rmdir(scratch) }
 
-    private func backups(hasFormatLevel: Bool = true, isOnly: Bool = true, beside other: TestDatabase? = nil)
-        -> CloudBackups
-    {
+    private func backups(isOnly: Bool = true, beside other: TestDatabase? = nil) -> CloudBackups {
         let tables = ServiceTables(migrations: Self.migrations) { _, _ in }.keeping { merge, restoration in
             let rule = RevocationRule.changed("disabled", in: "person", ["enabled"], where: "new.enabled = 0")
             try restoration.apply([rule], in: merge)
@@ -36,8 +34,7 @@ import VirtualDisk
         let places = [place] + [other].compactMap { $0 }
         return CloudBackups(
             services: places.map { CloudBackups.Service($0.name, path: $0.path, tables) },
-            sequence: DatabaseSequence(
-                sequencePlace.name, path: sequencePlace.path, mayCreate: hasFormatLevel, isOnly: isOnly),
+            sequence: DatabaseSequence(sequencePlace.name, path: sequencePlace.path, isOnly: isOnly),
             archive: BackupArchive(store: store), scratch: scratch, world: .system(clock: .system))
     }
 
@@ -193,8 +190,8 @@ import VirtualDisk
         #expect(try catchUp() == nil)
     }
 
-    @Test func belowTheFormatLevelOnlyTheTimeOfAFileTells() throws {
-        let backups = backups(hasFormatLevel: false)
+    @Test func withoutASequenceOnlyTheTimeOfAFileTells() throws {
+        let backups = backups(isOnly: false)
         let name = try backups.create(.manual)
         try run("UPDATE person SET enabled = 0")
         #expect(try backups.sequence?.isInUse() == false)

@@ -61,7 +61,7 @@ final class CopyPartTests {
 
     private func store(_ name: String, _ key: ClusterKey) -> (UserStore, UsersPart) {
         let store = UserStore(path: scratch.directory.file(name), clusterKey: key)
-        return (store, UsersPart(store, clusterKey: key) {})
+        return (store, UsersPart(store, clusterKey: key))
     }
 
     private func change(_ store: UserStore, _ body: (inout UserFile) throws -> Void) throws {

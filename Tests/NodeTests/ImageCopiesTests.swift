@@ -116,7 +116,7 @@ import VolumeBackups
         try copies.sendObjects(to: lost.place) { (try? names().isEmpty) == true }
         #expect(try names().count == PartObjects.batchSize)
         #expect(try copies.lag(at: lost.place)?.check == "images-not-copied")
-        #expect(try lost.images(.off).lag(at: lost.place) == nil)
+        #expect(try lost.images(isEnabled: false).lag(at: lost.place) == nil)
         let (objects, first) = (try target.objects("images"), try names()[0])
         try objects.write(first, [7])
         try send(copies)
@@ -149,8 +149,7 @@ import VolumeBackups
 
     @Test func nothingIsSentWhileItIsOffOrAnotherNodeIsSending() throws {
         try add("a")
-        try send(lost.images(.off))
-        try send(lost.images(.awaitsUpgrade))
+        try send(lost.images(isEnabled: false))
         let lease = try lost.contents.lease("copy images to offsite")
         try send(lost.images())
         lease?.release()

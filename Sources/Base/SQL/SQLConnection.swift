@@ -37,12 +37,6 @@ package final class SQLConnection {
     /// Takes a further lock until the transaction ends; see `Database.write(locking:)`. Read what it protects after this.
     package func lock(_ name: String) throws(SQLFailure) { try engine.lock(name) }
 
-    /// Excludes every write that has called `shareCounters` or `newNumber`. No other lock may follow any of the three.
-    package func lockCounters() throws(SQLFailure) { try lock("counters") }
-
-    /// For a write to rows that all writes share. It waits only for `lockCounters`, which earlier releases use instead.
-    package func shareCounters() throws(SQLFailure) { try engine.shareCounters() }
-
     /// A number that no other write gets. `nil` on SQLite, where one write runs at a time and a table can count.
     package func nextValue(of sequence: SQLSequence) throws(SQLFailure) -> Int64? {
         try engine.advance(sequence, by: 1)
@@ -89,8 +83,7 @@ protocol SQLEngineConnection: AnyObject {
     func begin(_ purpose: SQLPurpose) throws(SQLFailure)
     /// Does nothing in a transaction that is the only writer.
     func lock(_ name: String) throws(SQLFailure)
-    func shareCounters() throws(SQLFailure)
-    /// Returns the last of so many values; `nil` where there are no sequences. Includes `shareCounters`.
+    /// Returns the last of so many values; `nil` where there are no sequences.
     func advance(_ sequence: SQLSequence, by count: Int64) throws(SQLFailure) -> Int64?
     /// - Parameter announces: whether other processes are told of changes.
     func commit(announces: Bool) throws(SQLFailure)

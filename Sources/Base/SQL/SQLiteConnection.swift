@@ -90,7 +90,6 @@ final class SQLiteConnection: SQLEngineConnection {
         try run(isReading ? "BEGIN" : "BEGIN IMMEDIATE")
     }
 
-    func shareCounters() {}
     func advance(_ sequence: SQLSequence, by count: Int64) -> Int64? { nil }
 
     func commit(announces: Bool) throws(SQLFailure) { try run("COMMIT") }

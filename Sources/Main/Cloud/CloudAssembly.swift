@@ -81,9 +81,6 @@ final class CloudAssembly: Sendable {
         let secrets = try FernetKeys(directory: CloudFiles.secrets(directory))
         let clock = proxy.clock.forServices
         var world = World.system(clock: clock)
-        world.hasOlderNodes = { [map = member.map] in map.map?.isUpgraded != true }
-
-        let hasRelease1Formats: @Sendable () -> Bool = { [map = member.map] in map.formats >= .release1 }
 
         let workers = try parts.start(
             "requests",
@@ -105,7 +102,6 @@ final class CloudAssembly: Sendable {
             try IdentityService(
                 path: CloudFiles.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
                 ask: { [pages] in try pages.ask($0) }, ledger: proxy.users.ledger,
-                hasRelease1Formats: hasRelease1Formats,
                 encryptsHashes: { [map = member.map] in map.formats >= .release1Point1 }, storeUsers: proxy.users,
                 signIns: proxy.signIns,
                 trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
@@ -195,8 +191,7 @@ final class CloudAssembly: Sendable {
         let dashboard = try parts.start("dashboard") { [grants, service] in
             try Dashboard.open(
                 before: application, beside: proxy, identity: identity,
-                store: StoreAccess(
-                    proxy: proxy, grants: grants, hasRelease1Formats: hasRelease1Formats, caller: service.caller),
+                store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
                 directory: directory, hasOwnAuthority: places.encryption == .own, clientHost: places.clientHost,
                 aliases: places.dashboard.aliases, http: proxy.httpConfiguration, group: group, logger: logger)
         } stop: {

@@ -23,14 +23,13 @@ extension CloudTables {
         let report: @Sendable (String) -> Void = { ProgressLog().step($0) }
         let images = ImageCopies(
             contents, world: world,
-            mode: {
-                guard let map = try directory.storedMap(), map.formats >= .release1 else { return .awaitsUpgrade }
+            isEnabled: {
                 let setting = Setting.cloudBackupImages
-                return ["yes", "true", "on"].contains(map.settings[setting.rawValue] ?? setting.standard) ? .on : .off
+                let value = try directory.storedMap()?.settings[setting.rawValue] ?? setting.standard
+                return ["yes", "true", "on"].contains(value)
             }, report: report)
         let audit = AuditCopies(
             world: world, archive: { AuditArchive(try ClusterAuditStore(stores.proxy.proxy), clusterKey: key) },
-            isUpgraded: { try directory.storedMap().map { $0.formats >= .release1 } == true },
             lease: { try contents.lease($0) }, report: report)
         return [images, images.unused, audit]
     }

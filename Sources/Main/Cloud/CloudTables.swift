@@ -93,10 +93,9 @@ struct CloudTables: Sendable {
     }
 
     func sequence() throws -> DatabaseSequence {
-        let map = try directory.storedMap()
-        let databases = map?.nodes.compactMap(\.cloudDatabase) ?? []
+        let databases = try directory.storedMap()?.nodes.compactMap(\.cloudDatabase) ?? []
         return DatabaseSequence(
-            path: path(DatabaseSequence.database), mayCreate: (map?.formats ?? .original) >= .release1,
+            path: path(DatabaseSequence.database),
             isOnly: databases.dropFirst().allSatisfy { $0 != .sqlite && $0 == databases.first })
     }
 

@@ -75,7 +75,7 @@ final class ControlPlaneAssembly: Sendable {
 
     /// Whether this node is a hypervisor beyond the control nodes, and runs no services.
     var leavesServices: Bool {
-        guard isInUse, let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID) else {
+        guard isInUse, let map = member.map.map, let own = map.node(member.map.nodeID) else {
             return false
         }
         let isClient = own.controlRole.map { $0 == .client } ?? (map.controlMembers.count == ControlRole.maxMembers)
@@ -95,8 +95,7 @@ final class ControlPlaneAssembly: Sendable {
         return ControlPlan(
             members: members, isFounder: !isInUse && !isEstablished || files.isAskedToFound,
             isEstablished: isEstablished,
-            handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull, isUpgraded: map?.isUpgraded == true
-        )
+            handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull)
     }
 
     /// The address for the services; `nil` while their tables are in files.

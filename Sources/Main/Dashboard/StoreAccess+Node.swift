@@ -7,10 +7,7 @@ import PlatformKit
 
 extension StoreAccess {
     /// The users and accounts of this node's store. `caller` tells who has a token of the identity service.
-    init(
-        proxy: ProxyAssembly, grants: AccountGrants, hasRelease1Formats: @escaping @Sendable () -> Bool,
-        caller: @escaping @Sendable (String) throws -> Caller?
-    ) {
+    init(proxy: ProxyAssembly, grants: AccountGrants, caller: @escaping @Sendable (String) throws -> Caller?) {
         let users = proxy.users
         let clock = proxy.clock.forStore
         @Sendable func administrator(_ token: String) throws -> Caller {
@@ -74,7 +71,6 @@ extension StoreAccess {
                 }
             },
             share: { token, account, linkKey, expiry in
-                guard hasRelease1Formats() else { return nil }
                 let now = UInt64(clamping: clock.seconds)
                 guard let maker = users.verify(token.utf8, now: now)?.credential else {
                     throw Fault(503, "The store could not verify your token. Try again.")

@@ -65,7 +65,7 @@ extension HostAssembly {
         let configuration = try agentConfiguration()
         let witness = WitnessAgent(configuration, links: links(configuration, nil))
         let chores = witness.chores(logger: logger) { [member] in
-            guard let map = member.map.map, map.isUpgraded, map.controlMembers.count == ControlRole.maxMembers else {
+            guard let map = member.map.map, map.controlMembers.count == ControlRole.maxMembers else {
                 return false
             }
             return map.node(member.map.nodeID)?.controlRole == .member || Self.runsOVN(member.directory)

@@ -67,7 +67,7 @@ final class KeyManagerAssembly: ServiceAssembly {
 
     /// From then on, a proxy that reaches no key manager knows that there is one.
     private static func announceKeys(in map: MapService) throws {
-        guard KeyLookup.setting(in: map) ?? .unused == .unused, map.map?.isUpgraded == true else { return }
+        guard KeyLookup.setting(in: map) ?? .unused == .unused else { return }
         let use = KeyLookup.standardUse(at: map.formats)
         do {
             _ = try MapChanger(map).change(.changeSettings([Setting.kmsKeys.rawValue: use.rawValue]))
@@ -78,9 +78,6 @@ final class KeyManagerAssembly: ServiceAssembly {
         EncryptionSetting { project in
             RequiredEncryption.isSet(for: project, in: map.map?.settings ?? [:])
         } setRequired: { isRequired, project in
-            guard map.formats >= .release1 else {
-                throw Fault.conflict("Requiring encryption needs `ringfort upgrade finish`.")
-            }
             let change = MapChange.changeSettings([RequiredEncryption.settingPrefix + project: isRequired ? "yes" : ""])
             do { _ = try MapChanger(map).change(change) } catch {
                 throw Fault(503, "The store's settings cannot be changed: \(error)")

@@ -48,7 +48,6 @@ final class BlockStorageAssembly: ServiceAssembly {
             RequiredEncryption.isSet(for: $0, in: map.map?.settings ?? [:])
         }
         configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
-        configuration.hasRelease1Formats = { [map = context.machine.member.map] in map.formats >= .release1 }
         let blockStorage = try afterJobs.start("service") {
             try BlockStorageService(configuration, logger: context.logger)
         } stop: {

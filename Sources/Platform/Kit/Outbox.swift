@@ -15,11 +15,6 @@ package enum Outbox {
 
     /// Records an event. `publisher` is the service and its host, such as `volume.host1`.
     package static func add(_ event: Event, from publisher: String, _ world: World, in rows: SQLConnection) throws {
-        if world.hasOlderNodes() {
-            // They delete all events up to the last one that they have delivered, so numbers must commit in order.
-            try rows.shareCounters()
-            try rows.lock("outbox")
-        }
         var oldest: Int64?
         let number = try rows.newNumber {
             let bounds = try rows.row(

@@ -92,7 +92,7 @@ class EveryDoorTests(CommandTestCase):
 
         self.succeed("project", "create", "shop", "--member", "lab:bea", *root)
         login = ("login", url, "--user", "lab:bea", "--name", "bea")
-        self.assertIn("upgrade finish", self.refuse(*login, typed="wrong"))
+        self.assertIn("cannot sign in as lab:bea", self.refuse(*login, typed="wrong"))
         eventually(lambda: self.execute("ringfort", *login, typed=bea).returncode == 0, "she logs in again")
         self.assertRegex(self.refuse("server", "list"), "your projects .*shop.*web")
         self.assertIn("on a node", self.refuse("bucket", "transfer", "web/notes", "--to", "lab"))

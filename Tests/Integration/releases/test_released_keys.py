@@ -126,7 +126,7 @@ class ReleasedKeysTests(unittest.TestCase):
                 self.assertTrue(shown["is_incremental"])
                 self.assert_restores(backup, changed)
                 self.assert_restores(IDS[target], BEFORE_SNAPSHOT)
-        self.assertEqual(len(list(self.cloud.mount.glob("backups/**/packs/*"))), int(self.finishes_upgrade))
+        self.assertEqual(len(list(self.cloud.mount.glob("backups/**/packs/*"))), 1)
         self.assert_restores(IDS["incremental"], AFTER_SNAPSHOT)
         self.api.act(volume, "revert", snapshot_id=IDS["snapshot"])
         self.assert_holds(self.api.wait("volume", volume)["id"], BEFORE_SNAPSHOT)

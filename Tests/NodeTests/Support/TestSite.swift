@@ -106,13 +106,13 @@ final class TestSite: Sendable {
     var place: PartPlace { PartPlace(target: "offsite", endpoint: target.endpoint, cloud: id) }
 
     /// As a node has them after a start.
-    func images(_ mode: ImageCopies.Mode = .on) -> ImageCopies {
-        ImageCopies(contents, world: .system(), pieceSize: Self.pieceSize, mode: { mode }, report: { _ in })
+    func images(isEnabled: Bool = true) -> ImageCopies {
+        ImageCopies(contents, world: .system(), pieceSize: Self.pieceSize, isEnabled: { isEnabled }, report: { _ in })
     }
 
     func audit() -> AuditCopies {
         AuditCopies(
-            world: .system(), maxPackBytes: 1000, archive: { self.archive }, isUpgraded: { true },
+            world: .system(), maxPackBytes: 1000, archive: { self.archive },
             lease: { try self.contents.lease($0) }, report: { _ in })
     }
 

@@ -39,7 +39,6 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private var changesBefore = 0
     /// `nil` unless the transaction is a locked write.
     private var locks: Set<String>?
-    private var sharesCounters = false
     /// How many migrations had run when the statements were prepared.
     private var schemaVersion: Int64?
 
@@ -109,13 +108,12 @@ final class PostgreSQLConnection: SQLEngineConnection {
     func begin(_ purpose: SQLPurpose) throws(SQLFailure) {
         changesBefore = changes
         locks = nil
-        sharesCounters = false
         switch purpose {
         case .read: try begin([Self.beginSnapshot])
         case .write: try begin(["BEGIN", "LOCK TABLE \(Self.lockedTable) IN EXCLUSIVE MODE"])
         case .lockedWrite(let names):
             locks = Set(names)
-            // This mode excludes a plain write, also one of an earlier release, but not itself.
+            // This mode excludes a plain write, but not itself.
             try begin(["BEGIN", "LOCK TABLE \(Self.lockedTable) IN ROW EXCLUSIVE MODE"] + names.map(lockStatement))
         }
     }
@@ -137,19 +135,9 @@ final class PostgreSQLConnection: SQLEngineConnection {
         if locks?.insert(name).inserted == true { try runScript(lockStatement(name)) }
     }
 
-    func shareCounters() throws(SQLFailure) {
-        if let call = sharingCall() { try runScript("SELECT \(call)") }
-    }
-
     func advance(_ sequence: SQLSequence, by count: Int64) throws(SQLFailure) -> Int64? {
         let next = "SELECT max(nextval('\(sequence.rawValue)')) AS value FROM generate_series(1, \(count))"
-        return try runScript((sharingCall().map { "SELECT \($0); " } ?? "") + next).rows.first?.integer("value")
-    }
-
-    /// `nil` if the transaction needs no such lock, or has it.
-    private func sharingCall() -> String? {
-        guard locks != nil, !exchange(&sharesCounters, with: true) else { return nil }
-        return "pg_advisory_xact_lock_shared(\(lockKey("counters")))"
+        return try runScript(next).rows.first?.integer("value")
     }
 
     private func lockStatement(_ name: String) -> String { "SELECT pg_advisory_xact_lock(\(lockKey(name)))" }

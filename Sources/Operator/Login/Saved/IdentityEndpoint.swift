@@ -83,11 +83,7 @@ struct IdentityEndpoint {
         do {
             return try token(["identity": ["methods": ["password"], "password": proof]])
         } catch let refusal as CloudSession.Refusal where refusal.status == 401 {
-            let hint =
-                " (If the password is right: users of the store can log in only after `ringfort upgrade finish`.)"
-            guard refusal.needsSecondFactor else {
-                throw LaunchError("cannot sign in as \(name): \(refusal)" + (name.contains(":") ? hint : ""))
-            }
+            guard refusal.needsSecondFactor else { throw LaunchError("cannot sign in as \(name): \(refusal)") }
         }
         let code = JSONMember("passcode", try Prompt.secret("one-time code", of: name).filter { $0 != " " }.stored)
         return try token([

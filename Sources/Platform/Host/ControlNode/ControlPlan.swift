@@ -49,13 +49,10 @@ package struct ControlPlan: Equatable, Sendable {
     package let isEstablished: Bool
     /// Whether this node should be neither the primary nor the standby that commits wait for.
     package var handsOver: Bool
-    /// Whether all nodes expire Patroni's keys themselves; see `FailoverRules`.
-    package let isUpgraded: Bool
 
     func member(_ engineName: String?) -> ControlMember? { members.first { $0.engineName == engineName } }
 
-    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, handsOver: Bool, isUpgraded: Bool) {
-        self.isUpgraded = isUpgraded
+    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, handsOver: Bool) {
         self.members = members
         self.isFounder = isFounder
         self.isEstablished = isEstablished

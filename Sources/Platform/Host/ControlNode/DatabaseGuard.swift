@@ -106,7 +106,7 @@ final class DatabaseGuard: Sendable {
     /// Whether Patroni must stay stopped, so that a standby takes over from this primary. To be called every second.
     func stepsDown(_ own: ControlMember, _ plan: ControlPlan, _ status: DatabaseWatch.Status?) -> Bool {
         let (keys, others) = (keys, plan.members.filter { $0 != own }.map(\.engineName))
-        let isAlone = plan.isUpgraded && status?.primary == own && status?.standbys.isEmpty == true
+        let isAlone = status?.primary == own && status?.standbys.isEmpty == true
         return state.withLock { state in
             let wasActive = state.stepDown.isActive
             state.stepDown.note(keys ?? DatabaseKeys(), others: others, isPrimaryWithoutStandby: isAlone, now: .now)

@@ -88,7 +88,7 @@ struct DatabaseWatch: Sendable {
             try send("PATCH", "/config", change, to: own)
             replication = wanted
         }
-        if plan.isUpgraded, keys.lifetime != FailoverRules.keyLifetime {
+        if keys.lifetime != FailoverRules.keyLifetime {
             try send("PATCH", "/config", ["ttl": .integer(FailoverRules.keyLifetime)], to: own)
         }
         // Patroni hands over only to the synchronous standby, and the others give that role up for the wanted one.

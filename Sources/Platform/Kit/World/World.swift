@@ -8,8 +8,6 @@ package struct World: Sendable {
     package let signals = Signals()
     /// Called around each step of an operation. A simulation throws from it.
     package var checkpoint: @Sendable (Checkpoint) throws -> Void = { _ in }
-    /// Whether a node of a release that knows fewer locks may share the database.
-    package var hasOlderNodes: @Sendable () -> Bool = { false }
     /// Asks the identity service about a project.
     package var projectState: @Sendable (_ id: String) throws -> ProjectState = { _ in .enabled }
     /// For measuring intervals.

@@ -61,7 +61,7 @@ package struct CloudBackups: Sendable {
     @discardableResult
     package func create(_ kind: BackupName.Kind, changeMark: String = "") throws -> BackupName {
         try ScratchFolder.use(scratch) { folder in
-            let isRecorded = try kind != .beforeRestore && sequence?.recordsBackups() == true
+            let isRecorded = kind != .beforeRestore && sequence?.isOnly == true
             let required = try isRecorded ? archive.history().required : nil
             if let required, try recordedSequence() < required { throw Outdated() }
             let (copy, began) = (try folder.part("present"), world.monotonic.nanoseconds)

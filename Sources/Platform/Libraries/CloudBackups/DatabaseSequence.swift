@@ -16,26 +16,21 @@ package struct DatabaseSequence: Sendable {
     ]
 
     let member: DatabaseSet.Member
+    /// Whether backups record their sequence here.
+    let isOnly: Bool
     private let path: String
-    private let mayCreate: Bool
-    private let isOnly: Bool
 
     /// - Parameters:
     ///   - path: as `Database` takes it.
-    ///   - mayCreate: whether the cluster's format level allows it.
     ///   - isOnly: false if nodes run on separate databases, whose backups must not make each other look outdated.
-    package init(_ name: String = DatabaseSequence.database, path: String, mayCreate: Bool, isOnly: Bool = true) {
+    package init(_ name: String = DatabaseSequence.database, path: String, isOnly: Bool = true) {
         member = DatabaseSet.Member(name: name, path: path, migrations: Self.migrations)
         self.path = path
-        self.mayCreate = mayCreate && isOnly
         self.isOnly = isOnly
     }
 
     /// Whether it exists, or is created by its first use.
-    package func isInUse() throws -> Bool { try mayCreate || exists() }
-
-    /// Whether backups record their sequence here.
-    func recordsBackups() throws -> Bool { try isOnly && isInUse() }
+    package func isInUse() throws -> Bool { try isOnly || exists() }
 
     /// 0 if there is none. Creates nothing.
     func read() throws -> Int64 { try exists() ? Self.number(in: open()) : 0 }
@@ -52,7 +47,7 @@ package struct DatabaseSequence: Sendable {
 
     /// Its file in a copy of the databases.
     func copy(in directory: String) -> DatabaseSequence {
-        DatabaseSequence(member.name, path: member.file(in: directory), mayCreate: true)
+        DatabaseSequence(member.name, path: member.file(in: directory))
     }
 
     /// Returns a function that tells whether the sequence has fallen since, as after a point-in-time recovery of

@@ -15,9 +15,7 @@ extension BackupArchive {
     {
         try requireOwnership()
         for backup in backups { try manifests.delete(backup) }
-        if isUpgraded {
-            for backup in backups { do { try repository.delete(checkpoint(of: backup)) } catch BackupError.locked {} }
-        }
+        for backup in backups { do { try repository.delete(checkpoint(of: backup)) } catch BackupError.locked {} }
         try notices?.prune(progress: progress)
         var sweep = ChunkSweep(of: self, without: backups)
         try sweep.run(keeping: others, journal: journal, progress: progress)

@@ -12,9 +12,6 @@ package struct BackupArchive: Sendable {
     package var repairs = false
     /// Objects that an earlier deletion may still remove, as its `DeletionJournal` has them. `create` relies on none.
     package var pendingDeletions: Set<String> = []
-    /// Whether to write what 1.0 has added: packs, checkpoints, spares and checksums of manifests, and sizes in
-    /// fingerprints.
-    package var isUpgraded = false
     /// Throws once another cloud has taken these backups over.
     package var requireOwnership: @Sendable () throws -> Void = {}
     /// `nil` where no other cloud can make or delete backups.
@@ -52,9 +49,7 @@ package struct BackupArchive: Sendable {
     package var serverRecords: MirroredObjects { mirrored("servers", in: "") }
 
     private func mirrored(_ name: String, in parent: String) -> MirroredObjects {
-        MirroredObjects(
-            repository: repository, folder: "\(parent)\(name)/", spareFolder: "\(parent)spare-\(name)/",
-            writesSpares: isUpgraded)
+        MirroredObjects(repository: repository, folder: "\(parent)\(name)/", spareFolder: "\(parent)spare-\(name)/")
     }
 
     /// `nil` if there is no such backup.
@@ -112,7 +107,7 @@ package struct BackupArchive: Sendable {
     /// Stores a backup under a second id, so that either can be deleted.
     package func copy(_ manifest: BackupManifest, as backup: String, progress: Progress = { _ in }) throws {
         try requireOwnership()
-        try manifests.put(backup, isUpgraded ? manifest.encodedWithChecksum : manifest.encoded)
+        try manifests.put(backup, manifest.encodedWithChecksum)
         try notices?.awaitListing(of: backup, in: manifests.folder, progress: progress)
         // A cloud that has taken over meanwhile may have missed the manifest, and deleted its chunks.
         try requireOwnership()

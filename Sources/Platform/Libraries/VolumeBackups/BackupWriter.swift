@@ -30,13 +30,13 @@ final class BackupWriter {
         self.source = source
         self.backup = backup
         self.parent = parent
-        packs = archive.isUpgraded ? archive.packs : nil
+        packs = archive.packs
         identity = "\(backup) \(parent ?? "") \(archive.repairs)"
         wanted = Self.chunkNumbers(in: try source.allocatedRanges())
-        stored = StoredChunks(in: archive, of: source, packs: packs)
+        stored = StoredChunks(in: archive, of: source)
     }
 
-    var usesCheckpoints: Bool { archive.isUpgraded && wanted.count > archive.limits.checkpointChunks }
+    var usesCheckpoints: Bool { wanted.count > archive.limits.checkpointChunks }
 
     /// Returns the manifest, which is not stored yet.
     func write(details: JSONValue, progress: Progress) throws -> BackupManifest {

@@ -56,8 +56,7 @@ struct ChunkSweep {
                 }
                 try announceAndRemove(garbage, journal: journal, progress: progress)
             }
-            // Without notices, which an upgrade that is unfinished lacks, another cloud's packs are not safe.
-            if archive.isUpgraded, let packs = archive.packs { try sweep(packs, journal: journal, progress: progress) }
+            if let packs = archive.packs { try sweep(packs, journal: journal, progress: progress) }
             try purge(keeping: kept, progress: progress)
         } catch BackupError.damaged where archive.notices != nil {
             // Another cloud's new backup has yet to replace its index. A later deletion frees the rest.
@@ -166,8 +165,7 @@ struct ChunkSweep {
 
     private mutating func announceAndRemove(_ garbage: [Candidate], journal: DeletionJournal, progress: Progress) throws
     {
-        guard let notices = archive.notices, archive.isUpgraded else {
-            if archive.notices != nil, !garbage.isEmpty { try readNewManifests(progress: progress) }
+        guard let notices = archive.notices else {
             let objects = try removable(in: garbage, progress: progress)
             return try remove(objects, journal: journal, progress: progress)
         }

@@ -2,8 +2,6 @@
 package struct MirroredObjects: Sendable {
     let repository: any BackupRepository
     let folder, spareFolder: String
-    /// False while an earlier release may delete backups, because it would leave their spares behind.
-    let writesSpares: Bool
 
     /// The first copy that is not damaged; `nil` if there is none at all.
     package func get<Value>(_ id: String, decode: ([UInt8]) throws -> Value) throws -> Value? {
@@ -20,7 +18,7 @@ package struct MirroredObjects: Sendable {
     /// Writes both copies.
     package func put(_ id: String, _ bytes: [UInt8]) throws {
         try repository.put(folder + id, bytes)
-        if writesSpares { try repository.put(spareFolder + id, bytes) }
+        try repository.put(spareFolder + id, bytes)
     }
 
     /// The last request removes what a `repair` has copied from the spare meanwhile.
@@ -48,7 +46,6 @@ package struct MirroredObjects: Sendable {
 
     /// Replaces a missing or damaged copy, unless the repository refuses that. It may run beside `delete`.
     package func repair<Value>(_ id: String, decode: ([UInt8]) throws -> Value) throws {
-        guard writesSpares else { return }
         let copies = try [folder + id, spareFolder + id].map { name -> (name: String, bytes: [UInt8]?) in
             do {
                 let bytes = try repository.get(name)

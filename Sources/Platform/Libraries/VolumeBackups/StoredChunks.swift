@@ -25,10 +25,10 @@ struct StoredChunks: Sendable {
 
     private static let noFingerprint = ChunkHash(bytes: repeatElement(0, count: ChunkHash.length))
 
-    init(in archive: BackupArchive, of source: any BlockSource, packs: PackStore?) {
+    init(in archive: BackupArchive, of source: any BlockSource) {
         self.archive = archive
         self.source = source
-        self.packs = packs
+        packs = archive.packs
     }
 
     /// Returns the tables that no index has.
@@ -123,7 +123,7 @@ struct StoredChunks: Sendable {
 
     /// The same wherever the chunk is stored, so that every pass of a backup writes the same pages.
     private func pageEntry(_ number: Int, _ hash: ChunkHash, size: Int, origin: ChunkHash?) -> IndexPage.Entry {
-        let fingerprint = origin.map { archive.isUpgraded ? ChunkHash(of: $0.bytes + Array("\(size)".utf8)) : $0 }
+        let fingerprint = origin.map { ChunkHash(of: $0.bytes + Array("\(size)".utf8)) }
         return IndexPage.Entry(
             slot: number % IndexPage.slotCount, hash: hash, fingerprint: fingerprint ?? Self.noFingerprint)
     }

@@ -58,9 +58,7 @@ package enum ControlCalls {
             return ControlSupervisor.installedVersions
         }
         calls.serve(upgrade) { _ in
-            guard let map = member.map.map, map.isUpgraded else {
-                throw Fault.conflict("first upgrade Ringfort on all nodes, and run `ringfort upgrade finish`")
-            }
+            guard let map = member.map.map else { throw Fault.conflict("this node has no cluster map yet") }
             let installed = try map.controlMembers.map { Set(try member.calls.ask($0.id, versions, Nothing())) }
             guard let version = try supervisor().report.postgresql, let newest = installed.flatMap({ $0 }).max(),
                 newest > version
@@ -78,7 +76,7 @@ package enum ControlCalls {
         let rules = Mutex(ZoneSpreading())
         return Chore("control-zones", everySeconds: 10) { _ in
             let report = supervisor.report
-            guard let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID),
+            guard let map = member.map.map, let own = map.node(member.map.nodeID),
                 report.primary?.name == own.name, !map.controlMembers.contains(where: \.isInMaintenance)
             else { return }
             let possible = map.spreadingMoves.filter { $0.from != own }.map { ($0.from.name, $0.to.name) }

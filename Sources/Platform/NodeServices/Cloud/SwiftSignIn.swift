@@ -38,7 +38,7 @@ package final class SwiftSignIn: Sendable {
     package static func service(map: MapService, calls: NodeCalls) -> ProjectSignIn.Service {
         ProjectSignIn.Service { request, then in
             let nodes = (map.map?.nodes ?? []).filter { $0.cloudDatabase != nil }.map(\.id)
-            guard map.formats >= .release1, !nodes.isEmpty else { return then(.unknown) }
+            guard !nodes.isEmpty else { return then(.unknown) }
             let ordered = nodes.filter { $0 == map.nodeID } + nodes.filter { $0 != map.nodeID }
             ask(Array(ordered.prefix(maxNodes)), request, calls, then: then)
         }

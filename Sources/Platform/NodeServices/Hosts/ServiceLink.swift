@@ -32,7 +32,7 @@ package final class ServiceLink: Sendable {
 
     /// In the order in which they are asked. Hosts begin with different ones.
     package var controlNodes: [MapNode] {
-        guard let map = member.map.map, map.isUpgraded, let own = map.node(host.nodeID), own.controlRole != nil else {
+        guard let map = member.map.map, let own = map.node(host.nodeID), own.controlRole != nil else {
             return []
         }
         let others = map.controlMembers.filter { $0.id != own.id }

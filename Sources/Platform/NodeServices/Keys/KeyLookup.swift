@@ -60,7 +60,7 @@ package final class KeyLookup: Sendable {
     /// A cluster with a key manager asks it even before its first key, so that an unknown id gets no derived key.
     package static func use(in service: MapService) -> ManagedKeyUse {
         if let use = setting(in: service) { return use }
-        guard let map = service.map, map.formats >= .release1 else { return .unused }
+        guard let map = service.map else { return .unused }
         return map.nodes.contains { $0.cloudDatabase != nil } ? standardUse(at: map.formats) : .unused
     }
 
@@ -76,7 +76,7 @@ package final class KeyLookup: Sendable {
     /// The key manager's side. Blocks.
     package static func respond(to request: Request, from keys: KeyStore, in map: MapService) throws -> Response {
         // After a rollback, keys that nobody has asked for would use up the project's quota of secrets.
-        let creates = map.formats >= .release1 && (use(in: map) != .required || request.creates == true)
+        let creates = use(in: map) != .required || request.creates == true
         var response = Response()
         func describe(_ key: KeyStore.Description) {
             response = Response(

@@ -42,23 +42,20 @@ package final class AuditCopies: CopyPart {
     private let world: World
     private let maxPackBytes: Int
     private let archive: @Sendable () throws -> AuditArchive
-    private let isUpgraded: @Sendable () throws -> Bool
     private let report: @Sendable (String) -> Void
     private let turns: CopyTurns
 
     /// - Parameters:
     ///   - maxPackBytes: the default leaves room for the description of the chains.
-    ///   - isUpgraded: whether every node knows recovered chains, and deletes expired packs.
     ///   - report: shows the progress of a command.
     package init(
         world: World, maxPackBytes: Int = PartObjects.maxBytes - (3 << 20),
-        archive: @escaping @Sendable () throws -> AuditArchive, isUpgraded: @escaping @Sendable () throws -> Bool,
+        archive: @escaping @Sendable () throws -> AuditArchive,
         lease: @escaping @Sendable (String) throws -> Lease?, report: @escaping @Sendable (String) -> Void
     ) {
         self.world = world
         self.maxPackBytes = maxPackBytes
         self.archive = archive
-        self.isUpgraded = isUpgraded
         self.report = report
         turns = CopyTurns("audit log", world: world, lease: lease)
     }
@@ -86,8 +83,7 @@ package final class AuditCopies: CopyPart {
 
     package func sendObjects(to place: PartPlace, goesOn: () -> Bool) throws {
         try turns.take(at: place, goesOn: goesOn) {
-            guard try isUpgraded() else { return nil }
-            return CopyTurns.Job(mark: "") { [self] in try send(to: place, goesOn: $0) }
+            CopyTurns.Job(mark: "") { [self] in try send(to: place, goesOn: $0) }
         }
     }
 
@@ -168,7 +164,6 @@ package final class AuditCopies: CopyPart {
         let objects = try PartObjects(name, at: RemoteEndpoint(recovery.request.endpoint))
         var damage: [String] = []
         for source in try sources(of: copy, in: objects) {
-            guard try isUpgraded() else { throw Fault.conflict("Run `ringfort upgrade finish` first.") }
             let archive = try self.archive()
             // First, so that no batch is ever there without its key.
             try archive.adopt(source.chains, renamed: recovery.renamed)

@@ -8,13 +8,6 @@ import VolumeBackups
 
 /// Copies the data of images to backup targets, and brings back first those that recovered servers use.
 package final class ImageCopies: CopyPart {
-    /// What the cluster's settings allow.
-    package enum Mode: Sendable {
-        case on, off
-        /// An earlier release would never delete the data.
-        case awaitsUpgrade
-    }
-
     /// The one record of the part.
     private struct Record: StoredValue {
         /// The names of the stores, by their numbers.
@@ -35,7 +28,7 @@ package final class ImageCopies: CopyPart {
     private let contents: ImageContents
     private let world: World
     private let pieceSize: Int
-    private let mode: @Sendable () throws -> Mode
+    private let isEnabled: @Sendable () throws -> Bool
     private let report: @Sendable (String) -> Void
     private let turns: CopyTurns
     /// By the address of the target.
@@ -47,12 +40,12 @@ package final class ImageCopies: CopyPart {
     /// - Parameter report: shows the progress of a command.
     package init(
         _ contents: ImageContents, world: World, pieceSize: Int = PartObjects.maxBytes,
-        mode: @escaping @Sendable () throws -> Mode, report: @escaping @Sendable (String) -> Void
+        isEnabled: @escaping @Sendable () throws -> Bool, report: @escaping @Sendable (String) -> Void
     ) {
         self.contents = contents
         self.world = world
         self.pieceSize = pieceSize
-        self.mode = mode
+        self.isEnabled = isEnabled
         self.report = report
         turns = CopyTurns("images", world: world) { try contents.lease($0) }
     }
@@ -71,9 +64,7 @@ package final class ImageCopies: CopyPart {
 
     package func sendObjects(to place: PartPlace, goesOn: () -> Bool) throws {
         try turns.take(at: place, goesOn: goesOn) {
-            let mode = try self.mode()
-            guard mode != .awaitsUpgrade else { return nil }
-            let images = try mode == .on ? contents.active() : []
+            let images = try isEnabled() ? contents.active() : []
             return CopyTurns.Job(mark: images.map(\.id).joined()) { [self] in try send(images, to: place, goesOn: $0) }
         }
     }
@@ -166,7 +157,7 @@ package final class ImageCopies: CopyPart {
     package func lag(at place: PartPlace) throws -> Finding? {
         let copied = seen.withLock { $0[place.address]?.copied } ?? []
         let missing = try contents.active().filter { !copied.contains($0.identity) }
-        guard !missing.isEmpty, try mode() == .on else { return nil }
+        guard !missing.isEmpty, try isEnabled() else { return nil }
         return Finding.problem(
             "images-not-copied",
             "The backup target \(place.target) lacks \(missing.count) image(s), which a recovery would lose: "

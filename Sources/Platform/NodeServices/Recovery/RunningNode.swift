@@ -20,11 +20,6 @@ struct RunningNode: Sendable {
         guard let map = try directory.storedMap() else { throw CommandError("\(directory.path) has no cluster map") }
         return map
     }
-
-    /// An earlier release would ignore some of what a lost cloud had, such as that a user was disabled.
-    func requireFinishedUpgrade() throws {
-        guard try map().formats >= .release1 else { throw CommandError("run `ringfort upgrade finish` first") }
-    }
 }
 
 extension Recovery {

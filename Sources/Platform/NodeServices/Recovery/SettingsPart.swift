@@ -44,7 +44,6 @@ package struct SettingsPart: CopyPart {
             state.encryptsLinks = map.encryptsLinks
             return state
         } change: { values in
-            try node.requireFinishedUpgrade()
             _ = try node.ask { try $0.change(.changeSettings(values)) }
         }
     }

@@ -12,23 +12,20 @@ package struct UsersPart: CopyPart {
 
     private let store: UserStore
     private let clusterKey: ClusterKey
-    /// Throws unless the file may get the newest formats.
-    private let checkFormats: @Sendable () throws -> Void
 
     private static let plurals: [(kind: PrincipalKind, name: String)] = [
         (.provider, "IAM identity providers"), (.policy, "IAM policies"), (.role, "IAM roles"), (.group, "IAM groups"),
         (.user, "users of the store and of IAM"),
     ]
 
-    package init(_ store: UserStore, clusterKey: ClusterKey, checkFormats: @escaping @Sendable () throws -> Void) {
+    package init(_ store: UserStore, clusterKey: ClusterKey) {
         self.store = store
         self.clusterKey = clusterKey
-        self.checkFormats = checkFormats
     }
 
     package init(_ directory: ClusterDirectory) throws {
-        let (identity, node) = (try directory.open(), RunningNode(directory: directory))
-        self.init(directory.users(identity), clusterKey: identity.accessKey) { try node.requireFinishedUpgrade() }
+        let identity = try directory.open()
+        self.init(directory.users(identity), clusterKey: identity.accessKey)
     }
 
     package func changeMark() throws -> String { try store.version()?.mark ?? "" }
@@ -51,7 +48,6 @@ package struct UsersPart: CopyPart {
         var (trial, file) = (adoption, try store.load())
         try trial.apply(to: &file)
         guard trial.hasChanges else { return [] }
-        try checkFormats()
         try store.edit { users throws(UserFile.Failure) in try adoption.apply(to: &users) }
         return []
     }

@@ -31,8 +31,6 @@ package struct BlockStorageConfiguration: Sendable {
     package var freeShare: @Sendable () throws -> Double = { 1 }
     /// Names this cloud at backup targets.
     package var clusterID = ""
-    /// Whether the upgrade to 1.0 is finished.
-    package var hasRelease1Formats: @Sendable () -> Bool = { true }
     /// `nil` until the key manager has started.
     package var keys: @Sendable () -> (any KeyService)? = { nil }
     /// Whether all new volumes of a project have to be encrypted. Does not block.

@@ -181,7 +181,6 @@ struct Change {
 
     /// The next of a series of integer ids, which older microversions show. None is used twice.
     func nextNumber(of series: String) throws -> Int {
-        try rows.shareCounters()
         let name = [SQLValue.text(series)]
         try rows.run("INSERT INTO counter VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET n = counter.n + 1", name)
         return Int(try rows.row("SELECT n FROM counter WHERE name = ?", name)?.integer("n") ?? 0)

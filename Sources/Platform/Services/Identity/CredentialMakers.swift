@@ -8,8 +8,6 @@ import SQL
 /// A key pair has it in the column `extra`. The other two have no such column, so each gets a row of `credential` with
 /// its own id and an empty `blob`, which no route shows.
 struct CredentialMakers: Sendable {
-    /// Earlier releases would show the additional rows.
-    let mayAddRows: @Sendable () -> Bool
     let ledger: CredentialLedger
     let now: @Sendable () -> Int64
 
@@ -33,7 +31,6 @@ struct CredentialMakers: Sendable {
     func add(_ id: String, user: String, project: String?, madeBy maker: CredentialChain?, _ rows: SQLConnection) throws
     {
         let extra = try extra(of: id, user: user, project: project, madeBy: maker, rows)
-        guard mayAddRows() else { return }
         try Self.removeUnused(of: user, rows)
         try rows.run(
             "INSERT OR IGNORE INTO credential (id, user_id, type, blob, extra) VALUES (?, ?, 'maker', '', ?)",
@@ -43,7 +40,7 @@ struct CredentialMakers: Sendable {
     /// Notes who has set a user's password, in a row with that user's id. The earlier makers stay, since each could
     /// have caused this change too.
     func addMaker(ofPassword user: String, _ maker: CredentialChain?, _ rows: SQLConnection) throws {
-        guard let maker, mayAddRows() else { return }
+        guard let maker else { return }
         let row = try rows.row("SELECT extra FROM credential WHERE id = ? AND blob = ''", [.text(user)])
         let known = Self.parse(row?.text("extra"))?.chain.ids ?? [Self.id(ofUser: user)]
         let chain = CredentialChain(known.prefix(1) + maker.ids.filter { !known.contains($0) } + known.dropFirst())

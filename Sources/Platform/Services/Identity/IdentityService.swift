@@ -26,7 +26,7 @@ package final class IdentityService: Sendable {
     ///   - now: seconds since 1970.
     package init(
         path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
-        ledger: CredentialLedger = CredentialLedger(), hasRelease1Formats: (@Sendable () -> Bool)? = nil,
+        ledger: CredentialLedger = CredentialLedger(),
         encryptsHashes: @escaping @Sendable () -> Bool = { true },
         storeUsers: UserDirectory? = nil, signIns: SignInThrottle? = nil, trustedNow: (@Sendable () -> Int64)? = nil,
         now: @escaping @Sendable () -> Int64
@@ -34,7 +34,7 @@ package final class IdentityService: Sendable {
         let trustedNow = trustedNow ?? now
         database = try Database(path: path, migrations: Schema.migrations)
         self.secrets = secrets
-        makers = CredentialMakers(mayAddRows: hasRelease1Formats ?? { true }, ledger: ledger, now: now)
+        makers = CredentialMakers(ledger: ledger, now: now)
         credentials = Credentials(database: database, keys: secrets, makers: makers, now: now)
         hashes = PasswordHashes(keys: secrets, mayEncrypt: encryptsHashes, now: now)
         let throttle = signIns ?? SignInThrottle { Double(now()) }
@@ -43,8 +43,7 @@ package final class IdentityService: Sendable {
             passwords: Passwords(database: database, credentials: credentials, hashes: hashes, throttle: throttle, now: now),
             oauth: OAuthTokens(database: database, secrets: secrets, trustedNow: trustedNow, now: now),
             directories: Directories(database: database, secrets: secrets, now: now),
-            storeUsers: StoreUsers(
-                storeUsers, database: database, throttle: throttle, hasRelease1Formats: makers.mayAddRows, now: now),
+            storeUsers: StoreUsers(storeUsers, database: database, throttle: throttle, now: now),
             ledger: ledger, trustedNow: trustedNow)
         federation = FederatedSignIn(
             authentication: authentication, secrets: secrets, providers: OpenIDProviders(ask: ask, now: now))

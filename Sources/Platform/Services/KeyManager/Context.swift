@@ -10,11 +10,6 @@ struct Context: Sendable {
     /// Tells the store that there are keys for objects.
     let announceKeys: @Sendable () throws -> Void
 
-    /// An older node would delete a key at once, and cannot read what it encrypts.
-    func requireUpgrade() throws {
-        guard !world.hasOlderNodes() else { throw Fault.conflict("Encryption keys need `ringfort upgrade finish`.") }
-    }
-
     /// Changes a secret's encrypted values. If it is a key, its copy in the store changes first.
     func changeMaterial(of secret: inout Secret, in rows: SQLConnection, _ body: (inout Secret) throws -> Void) throws {
         if secret.keyUsage != nil { try copies.catchUp(&secret, root, in: rows) }

@@ -50,8 +50,6 @@ final class Context: Sendable {
         _ body: (Transaction) throws -> Result
     ) throws -> Result {
         let result = try database.write(expecting: locks) { rows, locks in
-            // Their writes of ports rely on all others locking the service.
-            if world.hasOlderNodes() { try locks.requireWholeService() }
             var tx = transaction(rows, call)
             tx.locks = locks
             tx.certificates = certificates

@@ -37,10 +37,7 @@ package struct VolumeExports: Sendable {
         database = try Database(path: path, migrations: Schema.migrations, hasOneConnection: true)
         self.nodeID = nodeID
         self.hostName = hostName
-        var world = World.system()
-        // This process does not read the cluster map.
-        world.hasOlderNodes = { true }
-        self.world = world
+        world = .system()
         keys = VolumeKeys(database: database) { nil }
     }
 

@@ -93,12 +93,6 @@ extension Context {
     }
 
     func archive(at location: ArchiveLocation, isForDeletion: Bool = false) throws -> BackupArchive {
-        var archive = try openArchive(at: location, isForDeletion: isForDeletion)
-        archive.isUpgraded = configuration.hasRelease1Formats()
-        return archive
-    }
-
-    private func openArchive(at location: ArchiveLocation, isForDeletion: Bool) throws -> BackupArchive {
         guard let name = location.target else { return try localArchive(at: location, isForDeletion: isForDeletion) }
         guard let endpoint = try read({ try backupTargets.endpoint(of: name, in: $0) }) else {
             throw Fault.invalid("There is no backup target \(name.prefix(64)).")

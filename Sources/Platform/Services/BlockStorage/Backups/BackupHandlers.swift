@@ -105,7 +105,6 @@ struct BackupHandlers: Sendable {
             createdAt: change.now)
         if keyID != nil { backup.encryptedTypeID = volume.typeID }
         backup.zone = request.availabilityZone ?? volume.zone
-        try backup.requireEffectiveProtection(context.world)
         guard request.incremental else { return backup }
         let earlier = try Backup.all(
             where:
@@ -125,10 +124,7 @@ struct BackupHandlers: Sendable {
 
     func update(_ call: Call, _ request: Deferred<UpdateRequest<Backup>>) throws -> BackupSummary {
         try context.write { change in
-            let wasProtected = try call.find(Backup.self, in: change).isProtected
-            let backup = try change.update(call, request)
-            if !wasProtected { try backup.requireEffectiveProtection(context.world) }
-            return BackupSummary(backup, call)
+            BackupSummary(try change.update(call, request), call)
         }
     }
 

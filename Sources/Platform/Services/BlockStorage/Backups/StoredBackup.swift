@@ -38,13 +38,6 @@ extension StoredBackup {
         try requireDetached(in: rows)
     }
 
-    /// Call it when a backup has just got its protection. Release 0.11 would prune or delete it all the same, and
-    /// cannot return once the tables are migrated.
-    func requireEffectiveProtection(_ world: World) throws {
-        guard isProtected, world.hasOlderNodes() else { return }
-        throw Fault.conflict("Backups can be protected once all nodes are upgraded, after `ringfort upgrade finish`.")
-    }
-
     private func requireUnprotected() throws {
         guard isProtected else { return }
         throw Fault.conflict("Backup \(title) is protected. Remove the protection first.")

@@ -59,7 +59,6 @@ struct EncryptionHandlers: Sendable {
             guard type.encryption == nil else {
                 throw Fault.invalid("Volume type encryption for type \(type.id) already exists.")
             }
-            try change.requireEncryptionSupport()
             let encryption = TypeEncryption(
                 id: change.newID(), provider: request.provider, controlLocation: request.controlLocation,
                 cipher: request.cipher, keySize: request.keySize, createdAt: change.now)

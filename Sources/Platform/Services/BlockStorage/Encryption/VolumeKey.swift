@@ -82,7 +82,6 @@ extension Change {
         let isLocalClone = volume.projectID == VolumeClient.serverDiskProject && volume.sourceVolid != nil
         guard isEncrypted || !isLocalClone && requiresEncryption(volume.owner) else { return disk }
         guard backend.driver == .store else { throw Fault.invalid("The file driver cannot hold encrypted volumes.") }
-        try requireEncryptionSupport()
         disk.keyID = try volume.disk?.keyID ?? newKey(for: volume)
         return disk
     }
@@ -93,12 +92,6 @@ extension Change {
             try isSourceEncrypted || volume.disk?.isEncrypted == true
             || VolumeType.of(volume, in: rows).encryption != nil
         return try newDisk(for: volume, in: backend, isEncrypted: isEncrypted)
-    }
-
-    /// Release 0.11 would overlook a key, and cannot return once the tables are migrated.
-    func requireEncryptionSupport() throws {
-        guard world.hasOlderNodes() else { return }
-        throw Fault.conflict("Volumes can be encrypted once all nodes are upgraded, after `ringfort upgrade finish`.")
     }
 
     private func newKey(for volume: Volume) throws -> String {

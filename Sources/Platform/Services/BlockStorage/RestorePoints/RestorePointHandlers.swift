@@ -160,7 +160,6 @@ struct RestorePointHandlers: Sendable {
         try start(call) { point, _, _ in
             if isProtected { try point.require(.available, .verifying, .damaged, to: "protect it") }
             point.metadata[BackupProperty.protected] = isProtected ? "true" : nil
-            try point.requireEffectiveProtection(context.world)
             return nil
         }
     }

@@ -23,9 +23,6 @@ struct AttachedBackupHandlers: Sendable {
 
     private func attach(_ call: Call, _ request: AttachBackupRequest) throws -> AttachedBackupView {
         let known = try context.server(call)
-        guard !context.world.hasOlderNodes() else {
-            throw Fault.conflict("Snapshots and backups can be attached after `ringfort upgrade finish`.")
-        }
         var (disk, project) = try source(request, call)
         guard project == known.projectID else {
             throw Fault.invalid("Only a server of the same project can read a snapshot or a backup.")

@@ -14,8 +14,8 @@ package struct StoreAccess: Sendable {
     let grant: @Sendable (_ token: String, _ account: String) throws -> AccountKeys
     /// Ends a token of the store.
     let signOut: @Sendable (_ token: String) throws -> Void
-    /// Begins a share link in an account with `AUTH_`. `nil` while older nodes would refuse such a link.
-    let share: @Sendable (_ token: String, _ account: String, _ linkKey: [UInt8], _ expiry: Int) throws -> Share?
+    /// Begins a share link in an account with `AUTH_`.
+    let share: @Sendable (_ token: String, _ account: String, _ linkKey: [UInt8], _ expiry: Int) throws -> Share
 
     /// The account of the store's user who has this token of the identity service, if they own it.
     package var ownAccount: @Sendable (_ token: String) throws -> String? = { _ in nil }
@@ -25,7 +25,7 @@ package struct StoreAccess: Sendable {
         accounts: @escaping @Sendable (String) throws -> [String],
         grant: @escaping @Sendable (String, String) throws -> AccountKeys,
         signOut: @escaping @Sendable (String) throws -> Void,
-        share: @escaping @Sendable (String, String, [UInt8], Int) throws -> Share?
+        share: @escaping @Sendable (String, String, [UInt8], Int) throws -> Share
     ) {
         self.port = port
         self.user = user

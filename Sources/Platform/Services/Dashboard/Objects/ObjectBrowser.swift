@@ -169,9 +169,8 @@ struct ObjectBrowser {
         let signed = "GET\n\(expiry)\n/v1/\(page.scope["$account"].plain)/\(bucket)/\(key)"
         let (store, linkKey) = (page.visit.dashboard.configuration.store, Array(secret.utf8))
         let share = try store.share(page.session.token, page.scope["$account"].plain, linkKey, Int(expiry))
-        let signature = String(hex: KeyedDigest.sha256.code(of: Array(signed.utf8), key: share?.key ?? linkKey))
-        let maker = share.map { "&temp_url_maker=\($0.maker)" } ?? ""
+        let signature = String(hex: KeyedDigest.sha256.code(of: Array(signed.utf8), key: share.key))
         let url = page.visit.dashboard.configuration.shareable(page.scope["$store"].plain) + Self.encoded(bucket, key)
-        return .string("\(url)?temp_url_sig=\(signature)&temp_url_expires=\(expiry)\(maker)")
+        return .string("\(url)?temp_url_sig=\(signature)&temp_url_expires=\(expiry)&temp_url_maker=\(share.maker)")
     }
 }

@@ -9,9 +9,8 @@ import Throttling
 package final class StoreUsers: Sendable {
     let database: Database
     let now: @Sendable () -> Int64
-    private let directory: UserDirectory?
+    let store: UserDirectory?
     private let throttle: SignInThrottle
-    private let hasRelease1Formats: @Sendable () -> Bool
     /// Held during an update.
     private let lastSync = Mutex<(digest: UInt64, time: Int64)?>(nil)
 
@@ -19,19 +18,12 @@ package final class StoreUsers: Sendable {
     /// The rows can change without the file, by a restore or through another node.
     private static let recheckSeconds: Int64 = 30
 
-    init(
-        _ directory: UserDirectory?, database: Database, throttle: SignInThrottle,
-        hasRelease1Formats: @escaping @Sendable () -> Bool, now: @escaping @Sendable () -> Int64
-    ) {
-        self.directory = directory
+    init(_ store: UserDirectory?, database: Database, throttle: SignInThrottle, now: @escaping @Sendable () -> Int64) {
+        self.store = store
         self.database = database
         self.throttle = throttle
-        self.hasRelease1Formats = hasRelease1Formats
         self.now = now
     }
-
-    /// `nil` while an earlier release may run, which would keep the rows of removed users in force.
-    var store: UserDirectory? { hasRelease1Formats() ? directory : nil }
 
     var seconds: UInt64 { UInt64(clamping: now()) }
     var ticks: UInt64 { seconds * UserFile.ticksPerSecond }

@@ -58,7 +58,6 @@ struct KeyRoutes: Sendable {
             throw Fault.invalid("A key's name cannot look like an id, or begin with alias/ or aws/.")
         }
         let owner = try context.owner(call)
-        try context.requireUpgrade()
         try context.announceKeys()
         if let claimed = try claimImplicitKey(named: request.name, for: owner) { return claimed }
         let id = Secret.ID(context.world.newID())

@@ -42,7 +42,7 @@ package struct KeyStore: Sendable {
         let reference = KeyReference(text)
         var found = try context.database.read { try resolve(reference, of: project, in: $0) }
         let newID = found == nil ? Secret.ID(context.world.newID()) : nil
-        if let newID, creates, !project.isEmpty, !context.world.hasOlderNodes() {
+        if let newID, creates, !project.isEmpty {
             // Otherwise a new database would not look for the key's copy.
             try context.announceKeys()
             found = try createImplicitKey(newID, for: reference, of: project)
@@ -145,7 +145,6 @@ package struct KeyStore: Sendable {
 extension KeyStore: KeyService {
     /// The volumes' quota bounds these keys, and `KeyGuardian` those that are released.
     package func createKey(id: String, name: String, project: String, user: String) throws {
-        try context.requireUpgrade()
         try throwingFaults(id) {
             try context.database.write(locking: ["project \(project)"]) { rows in
                 do { _ = try find(id, in: rows) } catch KeyRefusal.unknown {

@@ -35,7 +35,6 @@ struct RootKeyRoutes: Sendable {
     }
 
     private func move(_ call: Call, _ request: RootKeyRequest, _ query: MoveQuery) throws -> RootKeyView {
-        try context.requireUpgrade()
         let vault = try root.client(request)
         try rewrap(adding: true, query) { key in
             // The same Vault may have a new address or token.

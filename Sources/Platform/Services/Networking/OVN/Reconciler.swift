@@ -130,7 +130,6 @@ final class Reconciler {
         return try context.database.write(locking: []) { [lease] rows in
             rows.keepRevision()
             try lease.check(in: rows)
-            try rows.shareCounters()
             let marks = try rows.rows("SELECT owner FROM pending").compactMap { $0.text("owner") }
             // In the order of `storePending`. A write that is renewing a mark commits before the mark goes.
             for mark in marks.sorted() { try rows.run("DELETE FROM pending WHERE owner = ?", [.text(mark)]) }

@@ -215,7 +215,6 @@ struct Transaction {
     /// At the end of a write. All writes lock these rows in the same order.
     func storePending() throws {
         guard !pending.owners.isEmpty else { return }
-        try rows.shareCounters()
         for owner in pending.owners.sorted() {
             try rows.run(
                 "INSERT INTO pending VALUES (?, 1) ON CONFLICT (owner) DO UPDATE SET serial = pending.serial + 1",
