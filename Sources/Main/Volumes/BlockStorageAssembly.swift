@@ -48,6 +48,7 @@ final class BlockStorageAssembly: ServiceAssembly {
             RequiredEncryption.isSet(for: $0, in: map.map?.settings ?? [:])
         }
         configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
+        configuration.hasRelease1Nodes = { [map = context.machine.member.map] in map.formats < .release1Point1 }
         let blockStorage = try afterJobs.start("service") {
             try BlockStorageService(configuration, logger: context.logger)
         } stop: {

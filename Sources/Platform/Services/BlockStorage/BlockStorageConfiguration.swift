@@ -31,6 +31,8 @@ package struct BlockStorageConfiguration: Sendable {
     package var freeShare: @Sendable () throws -> Double = { 1 }
     /// Names this cloud at backup targets.
     package var clusterID = ""
+    /// Whether the upgrade from 1.0 is unfinished.
+    package var hasRelease1Nodes: @Sendable () -> Bool = { false }
     /// `nil` until the key manager has started.
     package var keys: @Sendable () -> (any KeyService)? = { nil }
     /// Whether all new volumes of a project have to be encrypted. Does not block.

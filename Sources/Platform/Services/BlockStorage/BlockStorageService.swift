@@ -64,6 +64,7 @@ package final class BlockStorageService: Sendable {
     package func startTasks() throws -> [PeriodicTask] {
         let keys = Chore("volume-keys", everySeconds: 10) { [context] in
             try context.keys.reconcile(under: context.leases, goesOn: $0)
+            if !context.configuration.hasRelease1Nodes() { try Release1Triggers.drop(from: context.database) }
         }
         return try (Housekeeping(context: context).chores + [ScheduledVerification(context: context).chore, keys])
             .start(

@@ -16,7 +16,6 @@ final class Context: Sendable {
     init(_ configuration: BlockStorageConfiguration, logger: Logger) throws {
         self.configuration = configuration
         database = try Database(path: configuration.database, migrations: Schema.migrations)
-        try KeyReferences.install(in: database)
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
         let work: LongWork = { queue, job in
             let copies = queue.hasPrefix(VolumeOperations.copyingPrefix)

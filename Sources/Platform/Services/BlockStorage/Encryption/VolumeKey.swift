@@ -6,6 +6,17 @@ import ServiceAPI
 struct VolumeKey: Record {
     static let table = "volume_key"
 
+    /// A column with JSON that can name keys.
+    typealias Holder = (table: String, column: String)
+
+    /// Those whose rows do not follow a volume to another project.
+    private static let backupHolders: [Holder] = [
+        (Backup.table, "archive"), (RestorePoint.table, "archive"), (RestorePoint.table, "parts"),
+    ]
+    /// The disks in `garbage` and `rewind_history` are not read through those rows, so they need no key.
+    static let holders: [Holder] =
+        [(Volume.table, "disk"), (Snapshot.table, "disk"), ("workflow", "input")] + backupHolders
+
     let id: String
     let projectID, userID, name: String
     var isCreated = false
@@ -21,20 +32,21 @@ struct VolumeKey: Record {
 
     /// The keys that nothing names. A new use is always copied from an older one, so they stay unused.
     static func unused(in rows: SQLConnection) throws -> Set<String> {
-        let condition = "NOT EXISTS (SELECT 1 FROM key_reference WHERE key_id = volume_key.id)"
-        return try unnamed(among: Set(all(where: condition, in: rows).map(\.id)), in: rows)
+        try unnamed(among: Set(rows.rows("SELECT id FROM volume_key").map { try $0.value("id") }), in: rows)
     }
 
-    /// Those of these keys that no row names, without relying on `key_reference`.
-    static func unnamed(among candidates: Set<String>, in rows: SQLConnection) throws -> Set<String> {
+    /// Those of these keys that no row names.
+    static func unnamed(among candidates: Set<String>, by holders: [Holder] = holders, in rows: SQLConnection) throws
+        -> Set<String>
+    {
         var keys = candidates
-        // A release ends in the key's destruction, so the rows must agree, whatever their fields are called.
-        for source in KeyReferences.sources where !keys.isEmpty {
-            let (table, column) = (source.table, source.column)
+        // An unused key is destroyed, so every string counts, whatever its field is called.
+        for (table, column) in holders where !keys.isEmpty {
             for row in try rows.rows("SELECT id, \(column) FROM \(table) WHERE \(column) IS NOT NULL") {
                 guard let strings = row.strings(in: column) else {
                     let id: String = try row.value("id")
-                    throw Fault(500, "No volume key is released while \(table) \(id) has a malformed \(column).")
+                    throw Fault(
+                        500, "No volume key is released or moved while \(table) \(id) has a malformed \(column).")
                 }
                 keys.subtract(strings)
             }
@@ -45,8 +57,7 @@ struct VolumeKey: Record {
     /// The keys of a volume and its snapshots. Throws if their new owner could destroy what the old one keeps.
     static func transferable(with volume: Volume, in rows: SQLConnection) throws -> Set<String> {
         let keys = Set(try ([volume.disk?.keyID] + volume.snapshots(in: rows).map(\.disk.keyID)).compactMap { $0 })
-        let sources = try keys.flatMap { try KeyReferences.sourceNames(of: $0, in: rows) }
-        guard !KeyReferences.leftBehind.contains(where: { sources.contains($0.name) }) else {
+        guard try unnamed(among: keys, by: backupHolders, in: rows) == keys else {
             throw Fault.invalid(
                 "Invalid volume: Its key also encrypts backups or server snapshots in this store. "
                     + "Delete them, or transfer a clone.")
@@ -61,13 +72,13 @@ struct VolumeKey: Record {
             guard let key, owner != project else { return nil }
             return ProjectHoldings.Use(kind: kind, id: id, project: owner, used: key)
         }
-        let volumes = try Volume.all(where: KeyReferences.volumes.hasKey, in: rows).compactMap {
+        let volumes = try Volume.all(where: "json_has(disk, ?)", [.text("key_id")], in: rows).compactMap {
             use($0.disk?.keyID, by: "volume", $0.id.text, of: $0.owner)
         }
-        let snapshots = try Snapshot.all(where: KeyReferences.snapshots.hasKey, in: rows).compactMap {
+        let snapshots = try Snapshot.all(where: "json_has(disk, ?)", [.text("key_id")], in: rows).compactMap {
             use($0.disk.keyID, by: "volume snapshot", $0.id.text, of: $0.projectID)
         }
-        let backups = try Backup.all(where: KeyReferences.backups.hasKey, in: rows).compactMap {
+        let backups = try Backup.all(where: "json_has(archive, ?)", [.text("key_id")], in: rows).compactMap {
             use($0.archive.keyID, by: "volume backup", $0.id.text, of: $0.projectID)
         }
         return volumes + snapshots + backups

@@ -57,8 +57,6 @@ struct VolumeKeys: DiskKeys {
 
     /// Releases the keys that nothing needs, and moves those of transferred volumes.
     func reconcile(under leases: Leases, goesOn: () -> Bool) throws {
-        // A restore creates lost tables again, without their triggers.
-        try KeyReferences.install(in: database)
         // A release that fails holds up no transfer.
         let release = Result { try releaseUnused(under: leases, goesOn: goesOn) }
         try moveTransferred(under: leases)
@@ -93,8 +91,8 @@ struct VolumeKeys: DiskKeys {
     /// A guest whose key is disabled only seems to hang.
     var healthCheck: HealthCheck {
         HealthCheck("volume-keys", every: .seconds(15)) { outcome in
-            let condition = "\(KeyReferences.volumes.hasKey) AND id IN (SELECT volume_id FROM attachment)"
-            let attached = try database.read { try Volume.all(where: condition, in: $0) }
+            let condition = "id IN (SELECT volume_id FROM attachment) AND json_has(disk, ?)"
+            let attached = try database.read { try Volume.all(where: condition, [.text("key_id")], in: $0) }
             let ids = try attached.filter { try $0.disk?.keyID.flatMap(isEnabled) != true }.map(\.id.text).sorted()
             guard !ids.isEmpty else { return }
             let finding = Finding.problem(

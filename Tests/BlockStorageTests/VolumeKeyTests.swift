@@ -8,17 +8,16 @@ import Testing
 
 @testable import BlockStorage
 
-/// Rows are written by plain statements, as an earlier release would: nothing here tells the table about them.
-final class KeyReferencesTests {
+final class VolumeKeyTests {
     private let place = TestDatabase()
     private let database: Database
-    private let all = Set(KeyReferences.sources.map(\.name))
+    private let all = Set(VolumeKey.holders.map { "\($0.table)_\($0.column)" })
 
     init() throws { database = try Database(path: place.path, migrations: Schema.migrations) }
 
     private static func disk(_ key: String?) -> Disk { Disk(id: "disk", backend: Backend(driver: .store), keyID: key) }
 
-    /// Gives each source a row, with a key that has the source's name.
+    /// Gives each column a row, with a key that has the column's name.
     private func addRows() throws {
         func archive(_ key: String) -> ArchiveLocation {
             ArchiveLocation(target: nil, policy: 0, project: "p", keyID: key)
@@ -56,53 +55,34 @@ final class KeyReferencesTests {
         }
     }
 
-    private func installWithRows() throws {
-        try KeyReferences.install(in: database)
-        try addRows()
-    }
-
     private func run(_ statement: String, _ values: SQLValue...) throws {
         try database.write { try $0.run(statement, values) }
     }
 
-    private func referenced() throws -> Set<String> {
-        Set(try database.read { try $0.rows("SELECT key_id FROM key_reference") }.compactMap { $0.text("key_id") })
-    }
-
     private func unused() throws -> Set<String> { try database.read(VolumeKey.unused) }
 
-    @Test(arguments: [false, true]) func aKeyIsUnusedOnceItsLastRowIsGone(areRowsOlder: Bool) throws {
-        try areRowsOlder ? addRows() : installWithRows()
-        try KeyReferences.install(in: database)
-        #expect(try referenced() == all)
+    @Test func aKeyIsUnusedOnceItsLastRowIsGone() throws {
+        try addRows()
         #expect(try unused() == [])
         var gone: Set<String> = []
         for table in ["workflow", "restore_point", "backup", "snapshot", "volume"] {
             try run("DELETE FROM \(table)")
             gone.formUnion(all.filter { $0.hasPrefix(table) })
             #expect(try unused() == gone)
-            #expect(try referenced() == all.subtracting(gone))
         }
     }
 
-    @Test func referencesFollowUpdatesAndRollbacks() throws {
-        try installWithRows()
-        #expect(throws: Fault.self) {
-            try self.database.write { rows in
-                try rows.run("DELETE FROM snapshot")
-                throw Fault.cancelled
-            }
-        }
-        #expect(try referenced() == all)
+    @Test func aKeyIsUnusedOnceItsRowNamesAnother() throws {
+        try addRows()
         try run("UPDATE volume SET disk = ?", .text(Self.disk("snapshot_disk").stored.text))
         try run("UPDATE snapshot SET disk = ?", .text(Self.disk(nil).stored.text))
         try run("UPDATE restore_point SET archive = NULL")
         try run("INSERT OR REPLACE INTO workflow (id, input, attempts) VALUES ('w', '{}', 0)")
-        #expect(try referenced() == ["snapshot_disk", "backup_archive", "restore_point_parts"])
+        #expect(try unused() == ["volume_disk", "restore_point_archive", "workflow_input"])
     }
 
     @Test func aRenamedFieldOrAMalformedRowReleasesNoKey() throws {
-        try installWithRows()
+        try addRows()
         try run("UPDATE volume SET disk = ?", #"{"secret": "volume_disk"}"#)
         #expect(try unused() == [])
         try run("UPDATE volume SET disk = ?", #"{"key_id": "volume_d"#)
@@ -111,39 +91,39 @@ final class KeyReferencesTests {
     }
 
     @Test func aPurgeSeesTheKeysOfOtherProjects() throws {
-        try installWithRows()
+        try addRows()
         let used = try database.read { try VolumeKey.uses(besides: "other", in: $0).map(\.used) }
         #expect(used == ["volume_disk", "snapshot_disk", "backup_archive"])
     }
 
-    /// A restore, a recovery and a move to PostgreSQL load rows in the same way.
-    @Test(arguments: [false, true]) func loadedRowsBringTheirReferences(isBackupOlder: Bool) throws {
-        let member = DatabaseSet.Member(name: place.name, path: place.path, migrations: Schema.migrations)
-        let (backup, present) = ("/tmp/\(place.name).backup", "/tmp/\(place.name).present")
-        for folder in [backup, present] { mkdir(folder, 0o700) }
-        defer {
-            for folder in [backup, present] {
-                for suffix in ["", "-wal", "-shm"] { unlink(member.file(in: folder) + suffix) }
-                rmdir(folder)
-            }
+    @Test(arguments: ["backup_archive", "restore_point_archive", "restore_point_parts"])
+    func aVolumeIsNotTransferredWhileABackupNeedsItsKey(key: String) throws {
+        try addRows()
+        func transferable() throws -> Set<String> {
+            let volume = try #require(try database.read { try Volume.find(VolumeID("v"), in: $0) })
+            return try database.read { try VolumeKey.transferable(with: volume, in: $0) }
         }
-        try isBackupOlder ? addRows() : installWithRows()
-        try DatabaseSet([member]).copy(to: backup)
-        try KeyReferences.install(in: database)
-        try run("DELETE FROM snapshot")
-        try run("UPDATE volume SET disk = ?", .text(Self.disk("newer").stored.text))
-        try DatabaseSet([member]).replace(copyingTo: present) {
-            let merge = try TableMerge(
-                backup: member.file(in: backup), present: member.file(in: present), migrations: member.migrations)
-            let copied = try merge.tables().filter { $0.hasSuffix("key_reference") }
-            #expect(copied.isEmpty)
-            try merge.unite(Volume.table)
-            return (backup, [member.name: try merge.finish()])
-        }
-        #expect(try referenced() == all.subtracting(["volume_disk"]).union(["newer"]))
+        #expect(try transferable() == ["volume_disk", "snapshot_disk"])
+        try run("UPDATE snapshot SET disk = ?", .text(Self.disk(key).stored.text))
+        let fault = #expect(throws: Fault.self) { try transferable() }
+        #expect(fault?.status == 400)
     }
 
-    @Test func everyNewTextColumnIsASourceOrKnownToHoldNoKey() throws {
+    /// `test_released_backups.py` has the real ones, on SQLite.
+    @Test(.enabled(if: TestDatabase.server != nil)) func theTriggersOfRelease1AreDroppedFromPostgreSQL() throws {
+        let name = "key_reference_volume_disk"
+        try run("CREATE TABLE key_reference (key_id TEXT)")
+        try run("CREATE FUNCTION key_ids(document text) RETURNS text LANGUAGE sql AS 'SELECT document'")
+        try run("CREATE FUNCTION \(name)() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''ran''; END'")
+        try run("CREATE TRIGGER \(name) AFTER INSERT ON volume FOR EACH ROW EXECUTE FUNCTION \(name)()")
+        #expect(throws: SQLFailure.self) { try self.addRows() }
+        try Release1Triggers.drop(from: database)
+        try addRows()
+        #expect(throws: SQLFailure.self) { try self.run("SELECT * FROM key_reference") }
+        #expect(throws: SQLFailure.self) { try self.run("SELECT key_ids('')") }
+    }
+
+    @Test func everyNewTextColumnIsSearchedOrKnownToHoldNoKey() throws {
         func columns(after migrations: [String]) throws -> Set<String> {
             let path = "/tmp/\(place.name).columns"
             defer { for suffix in ["", "-wal", "-shm"] { unlink(path + suffix) } }
@@ -158,6 +138,6 @@ final class KeyReferencesTests {
         let others = try columns(after: Schema.migrations).subtracting(beforeKeys).subtracting(all)
         #expect(
             others == ["volume_type_encryption", "backup_encrypted_type_id"],
-            "Add a column that can name a volume key to KeyReferences.sources, and any other to this list.")
+            "Add a column that can name a volume key to VolumeKey.holders, and any other to this list.")
     }
 }
