@@ -60,14 +60,13 @@ struct BackupTargetTests {
         #expect(try repository.get("q/a") == [4])
     }
 
-    @Test func locksAdvanceInStepsAndKeepOlderReleasesOut() throws {
+    @Test func locksAdvanceInStepsAndTheStoredFormOfRelease1IsRead() throws {
         var endpoint = try RemoteEndpoint(
             api: .s3, url: "https://s3.example.com", bucket: "b", user: "u", secret: "s", region: nil)
-        #expect(endpoint.json["api"]?.string == "s3")
         endpoint.lockSeconds = 400
         endpoint.hasLocks = true
         #expect([0, 99, 100].map(endpoint.lockDate) == [500, 500, 600])
-        #expect(endpoint.json["api"]?.string == "s3/2")
+        #expect(try RemoteEndpoint(endpoint.json.with([JSONMember("api", "s3/2")])) == endpoint)
         #expect(try RemoteEndpoint(endpoint.json) == endpoint)
     }
 

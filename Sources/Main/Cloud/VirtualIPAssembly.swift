@@ -20,7 +20,7 @@ final class VirtualIPAssembly: Sendable {
     /// What this node and the others last knew.
     private struct Reports {
         var own = AddressReport()
-        /// By node. One of an earlier release responds without a report.
+        /// By node. One that is starting responds without a report.
         var others: [String: (report: AddressReport?, at: ContinuousClock.Instant)] = [:]
         var findings: [Finding] = []
     }
@@ -175,7 +175,7 @@ final class VirtualIPAssembly: Sendable {
         }
     }
 
-    /// - Parameter isComplete: false if a node of an earlier release may have the address.
+    /// - Parameter isComplete: false if a node without a report may have the address.
     private static func findings(
         _ address: String, own: MapNode, _ report: AddressReport, _ others: [String: AddressReport], _ nodes: [MapNode],
         _ obstacle: AddressRules.Obstacle?, _ isComplete: Bool

@@ -40,7 +40,7 @@ package struct AddressRules: Sendable {
 
     /// - Parameters:
     ///   - candidates: how many nodes may hold the address, with this one.
-    ///   - others: the reports of those in `own.reached`. A node of an earlier release has none.
+    ///   - others: the reports of those in `own.reached`. A node that is starting has none.
     ///   - hearsVRRP: whether another node's VRRP message has arrived since the last call.
     package mutating func obstacle(
         for id: String, _ own: AddressReport, others: [String: AddressReport], candidates: Int, hearsVRRP: Bool,

@@ -23,14 +23,14 @@ package struct HostReport: StoredValue {
     package let tunnelAddress: String
     /// Separated by commas.
     let physicalNetworkNames: String
-    /// In the same order. This and the next are missing from the reports of 0.10.
-    let physicalNetworkMtus: String?
+    /// In the same order.
+    let physicalNetworkMtus: String
     let underlayMtu: Int?
     /// Whether it was given the addresses of OVN's databases. If not, it can run them.
     package let usesSiteDatabases: Bool
     /// Seconds since 1970.
     package let startedAt: Int64
-    /// The IDs of its servers in OVN's Raft clusters, separated by commas. `nil` from a release that cannot run any.
+    /// The IDs of its servers in OVN's Raft clusters, separated by commas. `nil` if it cannot run any.
     package var ovnServers: String?
     package var isInMaintenance: Bool?
     /// Those of its physical networks whose interface has no link.
@@ -58,8 +58,8 @@ package struct HostReport: StoredValue {
 
     /// The MTU of the network that carries the host's tunnels.
     package var underlayMTU: Int { underlayMtu ?? Self.standardMTU }
-    /// The MTUs of the host's interfaces to `physicalNetworks`; empty if they are unknown.
-    package var physicalMTUs: [Int] { physicalNetworkMtus?.split(separator: ",").compactMap { Int($0) } ?? [] }
+    /// The MTUs of the host's interfaces to `physicalNetworks`.
+    package var physicalMTUs: [Int] { physicalNetworkMtus.split(separator: ",").compactMap { Int($0) } }
 
     package var physicalNetworks: [String] { physicalNetworkNames.split(separator: ",").map(String.init) }
 }

@@ -237,7 +237,7 @@ package final class Operations: Sendable {
 
     // MARK: Running
 
-    /// Release 0.9 uses the same name.
+    /// Every release must use the same name.
     private static func leaseName(_ id: String) -> String { "workflow \(id)" }
 
     private func submit(_ plan: OperationPlan, if condition: Condition, holding lease: Lease? = nil) {

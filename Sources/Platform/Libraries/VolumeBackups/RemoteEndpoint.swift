@@ -41,7 +41,7 @@ package struct RemoteEndpoint: Equatable, Sendable {
     /// What `lockSeconds` and `verifySeconds` can be.
     package static let periods = 10...(3650 * 86_400)
     private static let maxLockStep = 7 * 86_400
-    /// Follows the stored `api` where a release that ignores the settings would do harm, so that it refuses the target.
+    /// Releases up to 1.0 appended this to the stored `api` of a locked or read-only target.
     private static let guardedSuffix = "/2"
 
     /// Throws `BackupError.refused` for a URL or bucket name that cannot be used.
@@ -90,9 +90,8 @@ package struct RemoteEndpoint: Equatable, Sendable {
 
     /// With the secret.
     package var json: JSONValue {
-        let storedAPI = api.rawValue + (isReadOnly || hasLocks ? Self.guardedSuffix : "")
         let fields = [
-            ("api", storedAPI), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
+            ("api", api.rawValue), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
             ("region", region), ("key", key?.text),
         ]
         let settings = [

@@ -25,7 +25,7 @@ package final class KeyLookup: Sendable {
     package struct Response: StoredValue {
         var id, material, refusal: String?
         var version: Int?
-        /// See `KeyFacts`. Release 0.11 sends none of these.
+        /// See `KeyFacts`.
         var name, project, creator: String?
         var readers: [String]?
         var isNew: Bool?

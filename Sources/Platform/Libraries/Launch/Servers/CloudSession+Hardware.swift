@@ -3,7 +3,7 @@ import PlatformKit
 import ServiceAPI
 
 extension CloudSession {
-    /// The firmware and real disks of servers. Empty for other clouds and earlier releases, which lack the route.
+    /// The firmware and real disks of servers. Empty for other clouds, which lack the route.
     func hardware(of servers: [ServerID]) throws -> [ServerID: ServerHardwareView] {
         var found: [ServerID: ServerHardwareView] = [:]
         for start in stride(from: 0, to: servers.count, by: ServerHardwareQuery.maxServers) {

@@ -10,7 +10,7 @@ struct Schedule: Record, Equatable {
     static let table = "schedule"
     /// A server with this tag needs no backup, and its project's schedules for all servers leave it out.
     static let exemptionTag = "no-backup"
-    /// The `nextAt` of a paused schedule, in the year 9999. 0.11 does not run it either.
+    /// The `nextAt` of a paused schedule, in the year 9999.
     static let never = 253_370_764_800 * Moment.second
 
     let id: ScheduleID

@@ -89,14 +89,9 @@ struct Collector: Sendable {
         for (name, unit, value) in measures {
             guard let value else { continue }
             let settings = MetricSettings(archivePolicyName: Policy.collected, unit: unit)
-            var metric =
+            let metric =
                 try Metric.named(name, of: resource.id, in: rows)
                 ?? MetricFactory(.collector, world, in: rows).create(name, settings, on: resource)
-            // During an upgrade, a node of the previous version creates metrics without the resource's project.
-            if metric.resourceProject != resource.projectID {
-                metric.belong(to: resource)
-                try metric.update(in: rows)
-            }
             // A metric's retention counts back from its newest measure, so one from a wrong clock would erase it.
             guard Int64(time) <= world.trusted + World.maxLead else { continue }
             let frame = Frame(times: [time], columns: [[value]])
