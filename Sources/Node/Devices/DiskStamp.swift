@@ -67,11 +67,10 @@ extension DiskStamp {
         func encode(to encoder: any Encoder) throws {
             let disks = table.sorted { $0.key < $1.key }.map { id, stamp -> JSONValue in
                 let gaps = stamp.gaps.isEmpty ? nil : stamp.gaps.map { [$0.lowerBound, $0.upperBound] }
-                return JSONValue(
-                    fields: [
-                        "device": id, "generation": stamp.generation, "time": stamp.time, "oldest": stamp.oldest,
-                        "gaps": gaps,
-                    ], omittingNil: true)
+                return JSONValue(omittingNil: [
+                    "device": id, "generation": stamp.generation, "time": stamp.time, "oldest": stamp.oldest,
+                    "gaps": gaps,
+                ])
             }
             try disks.encode(to: encoder)
         }

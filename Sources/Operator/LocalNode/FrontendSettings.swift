@@ -47,14 +47,13 @@ package struct FrontendSettings: Equatable, Sendable {
         }
     }
 
-    var members: [JSONMember] {
-        let fields: KeyValuePairs<String, any Encodable> = [
+    var json: JSONValue {
+        JSONValue(omittingNil: [
             "public_url": publicURL, "cloud_public_url": cloudPublicURL, "access_log": accessLog,
             "metrics_token_digest": metricsTokenDigest,
             "trusted_proxies": trustedProxies.isEmpty ? nil : trustedProxies,
             "left_open": leftOpen.map(\.rawValue).sorted(), "public_metrics": hasPublicMetrics.ifSet,
-        ]
-        return JSONValue(fields: fields, omittingNil: true).members ?? []
+        ])
     }
 
     /// The public origin of the OpenStack services.

@@ -34,7 +34,6 @@ package struct JSONFile: Equatable, Sendable {
 
     /// The file's contents: the version, and then the members of `value` that are not `nil`.
     package func encode(_ value: some Encodable) -> [UInt8] {
-        let members = ValueEncoder.encode(value, omittingNil: true).members ?? []
-        return JSONValue(fields: ["version": version]).with(members).encoded
+        JSONValue(fields: ["version": version]).merging(ValueEncoder.encode(value, omittingNil: true)).encoded
     }
 }

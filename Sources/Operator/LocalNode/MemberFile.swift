@@ -72,13 +72,12 @@ package struct MemberFile: Equatable, Sendable {
 
     package func write(to directory: ClusterDirectory) throws {
         let file = Self.jsonFile(in: directory)
-        let json = JSONValue(
-            fields: [
-                "node": node, "listen": listen, "advertise": advertise, "port": port, "storage_port": storagePort,
-                "cloud_port": cloudPort, "cloud_database": cloudDatabase, "control_plane": usesControlPlane.ifSet,
-                "tls": encryption.json,
-            ], omittingNil: true)
-        try AtomicFile.update(file.encode(json.with(frontend.members)), at: file.path, mode: 0o600)
+        let json = JSONValue(omittingNil: [
+            "node": node, "listen": listen, "advertise": advertise, "port": port, "storage_port": storagePort,
+            "cloud_port": cloudPort, "cloud_database": cloudDatabase, "control_plane": usesControlPlane.ifSet,
+            "tls": encryption.json,
+        ])
+        try AtomicFile.update(file.encode(json.merging(frontend.json)), at: file.path, mode: 0o600)
     }
 
     private static func jsonFile(in directory: ClusterDirectory) -> JSONFile {

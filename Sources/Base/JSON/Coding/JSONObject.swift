@@ -77,19 +77,27 @@ extension JSONValue {
         try ValueDecoder.decode(type, from: self, named: "", source: .stored)
     }
 
-    /// An object with these members, in this order. `nil` becomes null, or is left out.
-    package init(fields: KeyValuePairs<String, any Encodable>, omittingNil: Bool = false) {
-        let members = fields.map { (name: String, value: any Encodable) -> JSONMember in
-            let json = ValueEncoder.encode(value, omittingNil: omittingNil)
-            return JSONMember(name, json)
-        }
-        self = .object(omittingNil ? members.filter { $0.value != .null } : members)
+    /// An object with these members, in this order. `nil` becomes null.
+    package init(fields: KeyValuePairs<String, any Encodable>) {
+        self = .object(
+            fields.map { (name: String, value: any Encodable) -> JSONMember in
+                let json = ValueEncoder.encode(value)
+                return JSONMember(name, json)
+            })
+    }
+
+    /// An object with those of these members that are not `nil`.
+    package init(omittingNil fields: KeyValuePairs<String, any Encodable>) {
+        self = .object((JSONValue(fields: fields).members ?? []).filter { $0.value != .null })
     }
 
     /// This object with further members, which replace those of the same name.
-    package func adding(_ fields: KeyValuePairs<String, any Encodable>, omittingNil: Bool = false) -> JSONValue {
-        with(JSONValue(fields: fields, omittingNil: omittingNil).members ?? [])
+    package func adding(_ fields: KeyValuePairs<String, any Encodable>) -> JSONValue {
+        merging(JSONValue(fields: fields))
     }
+
+    /// The same with the members of another object.
+    package func merging(_ other: JSONValue) -> JSONValue { with(other.members ?? []) }
 }
 
 extension Bool {
