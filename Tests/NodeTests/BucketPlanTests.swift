@@ -35,7 +35,7 @@ struct BucketPlanTests {
             JSONMember("policy", .string("Gold")), JSONMember("objects", .integer(3)),
             JSONMember("bytes", .integer(2048)), JSONMember("s3_name", .bool(true)), JSONMember("items", .array(items)),
         ])
-        return try #require(CatalogEntry(record: record))
+        return try CatalogEntry(record: record)
     }
 
     private func details(_ lost: CatalogEntry, present: CatalogEntry? = nil, isDrill: Bool = false) -> [String] {

@@ -27,10 +27,7 @@ extension DeviceCommand {
             let found = try check(in: directory, isRunning: isRunning)
             try PathRequests(directory).add(path, for: found.id)
             if isRunning { try waitForNode(toMove: found, in: directory) }
-            let result = JSONValue.object([
-                JSONMember("device", .integer(found.id)), JSONMember("path", .string(path)),
-                JSONMember("recorded", .bool(isRunning)),
-            ])
+            let result = JSONValue(fields: ["device": found.id, "path": path, "recorded": isRunning])
             let text = isRunning ? "\(device) is at \(path)." : "The node opens \(device) at \(path) when it starts."
             print(options.json ? result.text : text)
         }

@@ -120,10 +120,8 @@ struct EncryptionCommand: ParsableCommand {
 
     private static func report(_ map: ClusterMap, _ unaware: [String], json: Bool) {
         if json {
-            let value = JSONValue.object([
-                JSONMember("encryption", .string(map.encryptsLinks ? "on" : "off")),
-                JSONMember("map_version", .integer(Int(map.version))),
-                JSONMember("unaware", .array(unaware.map { .string($0) })),
+            let value = JSONValue(fields: [
+                "encryption": map.encryptsLinks ? "on" : "off", "map_version": map.version, "unaware": unaware,
             ])
             return print(value.text)
         }
@@ -146,20 +144,14 @@ struct EncryptionReport {
     let inTheClear: [String: UInt64]
 
     var json: JSONValue {
-        .object([
-            JSONMember("encryption", .string(map.encryptsLinks ? "on" : "off")),
-            JSONMember("map_version", .integer(Int(map.version))),
-            JSONMember(
-                "nodes",
-                .array(
-                    map.nodes.map { node in
-                        .object([
-                            JSONMember("name", .string(node.name)),
-                            JSONMember("reachable", .bool(versions[node.id] != nil)),
-                            JSONMember("map_version", versions[node.id].map { .integer(Int($0)) } ?? .null),
-                            JSONMember("takes_clear_links", .bool(inTheClear[node.id] != nil)),
+        JSONValue(fields: [
+            "encryption": map.encryptsLinks ? "on" : "off", "map_version": map.version,
+            "nodes": map.nodes.map { node in
+                        JSONValue(fields: [
+                            "name": node.name, "reachable": versions[node.id] != nil, "map_version": versions[node.id],
+                            "takes_clear_links": inTheClear[node.id] != nil,
                         ])
-                    })),
+                    },
         ])
     }
 

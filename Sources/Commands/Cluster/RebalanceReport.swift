@@ -108,39 +108,26 @@ package struct RebalanceReport {
     private static let shownObstacles = 10
 
     package var json: JSONValue {
-        func number(_ value: Int64?) -> JSONValue { value.map { .integer(Int($0)) } ?? .null }
-        func figures(_ figure: ((DeviceStatus) -> Int64) -> Int64?) -> [JSONMember] {
-            [
-                JSONMember("behind_partitions", number(figure(\.behindPartitions))),
-                JSONMember("misplaced_objects", number(figure(\.misplacedObjects))),
-                JSONMember("misplaced_bytes", number(figure(\.misplacedBytes))),
-                JSONMember("misplaced_tables", number(figure(\.misplacedTables))),
-            ]
+        func figures(_ figure: ((DeviceStatus) -> Int64) -> Int64?) -> JSONValue {
+            JSONValue(fields: [
+                "behind_partitions": figure(\.behindPartitions), "misplaced_objects": figure(\.misplacedObjects),
+                "misplaced_bytes": figure(\.misplacedBytes), "misplaced_tables": figure(\.misplacedTables),
+            ])
         }
         let list = devices.map { device -> JSONValue in
             let settling = device.settling
-            let head = [
-                JSONMember("id", .integer(settling.device.id)), JSONMember("node", .string(settling.node.name)),
-                JSONMember("name", .string(settling.device.name)),
-                JSONMember("state", .string(settling.device.state.rawValue)),
-                JSONMember("partitions", .integer(settling.partitions)),
-            ]
-            return .object(
-                head + figures { value in settling.status.map(value) } + [
-                    JSONMember("rate", number(device.rate)), JSONMember("seconds_left", number(device.secondsLeft)),
-                    JSONMember("settled", .bool(settling.isSettled)),
-                ])
-        }
-        let total = JSONValue.object(
-            figures { sum($0) } + [
-                JSONMember("rate", number(rate)), JSONMember("seconds_left", number(secondsLeft)),
+            let head = JSONValue(fields: [
+                "id": settling.device.id, "node": settling.node.name, "name": settling.device.name,
+                "state": settling.device.state.rawValue, "partitions": settling.partitions,
             ])
-        return .object([
-            JSONMember("map_version", .integer(Int(version))), JSONMember("settled", .bool(settling.isDone)),
-            JSONMember("waiting", .bool(settling.isExpected)), JSONMember("lacks_devices", .bool(lacksDevices)),
-            JSONMember("paused", .array(paused.map { .string($0) })),
-            JSONMember("obstacles", .array(settling.obstacles.map { .string($0) })),
-            JSONMember("devices", .array(list)), JSONMember("total", total),
+            return head.merging(figures { value in settling.status.map(value) })
+                .adding(["rate": device.rate, "seconds_left": device.secondsLeft, "settled": settling.isSettled])
+        }
+        let total = figures { sum($0) }.adding(["rate": rate, "seconds_left": secondsLeft])
+        return JSONValue(fields: [
+            "map_version": version, "settled": settling.isDone, "waiting": settling.isExpected,
+            "lacks_devices": lacksDevices, "paused": paused, "obstacles": settling.obstacles, "devices": list,
+            "total": total,
         ])
     }
 }

@@ -30,11 +30,10 @@ struct CatCommand: EndpointCommand {
 
     private func json(_ head: ObjectHead) -> JSONValue {
         let entry = head.entry
-        return .fields([
-            "bucket": .string(entry.location.bucket), "key": .string(entry.location.key.description),
-            "size": .integer(Int(entry.size)), "modified": entry.modified.map { .string($0.description) },
-            "etag": entry.etag.map(JSONValue.string), "version_id": entry.versionID.map(JSONValue.string),
-            "metadata": .object(head.metadata.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) }),
+        return JSONValue(omittingNil: [
+            "bucket": entry.location.bucket, "key": entry.location.key.description, "size": entry.size,
+            "modified": entry.modified?.description, "etag": entry.etag, "version_id": entry.versionID,
+            "metadata": head.metadata,
         ])
     }
 }

@@ -61,12 +61,10 @@ struct ListCommand: EndpointCommand {
 
 extension ObjectEntry {
     var json: JSONValue {
-        .fields([
-            "type": .string(kind.rawValue), "bucket": .string(location.bucket),
-            "key": kind == .bucket ? nil : .string(location.key.description),
-            "size": kind == .object ? .integer(Int(size)) : nil, "modified": modified.map { .string($0.description) },
-            "etag": etag.map(JSONValue.string), "version_id": versionID.map(JSONValue.string),
-            "latest": versionID == nil ? nil : .bool(isLatest),
+        JSONValue(omittingNil: [
+            "type": kind.rawValue, "bucket": location.bucket, "key": kind == .bucket ? nil : location.key.description,
+            "size": kind == .object ? size : nil, "modified": modified?.description, "etag": etag,
+            "version_id": versionID, "latest": versionID == nil ? nil : isLatest,
         ])
     }
 }

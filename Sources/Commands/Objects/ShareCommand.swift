@@ -31,7 +31,7 @@ struct ShareCommand: EndpointCommand {
         for head in try object.map({ try version.find($0, client) }) {
             let link = client.endpoint.link(to: head.entry, lifetime: expires)
             access.show(
-                .fields(["url": .string(link.url), "expires": .string(link.expires.description)]), or: link.url)
+                JSONValue(fields: ["url": link.url, "expires": link.expires.description]), or: link.url)
         }
     }
 }

@@ -29,9 +29,6 @@ struct UsageCommand: EndpointCommand {
     }
 
     private func json(_ row: FolderUsage) -> JSONValue {
-        .fields([
-            "location": .string(row.location.description), "objects": .integer(row.objects),
-            "bytes": .integer(Int(row.bytes)),
-        ])
+        JSONValue(fields: ["location": row.location.description, "objects": row.objects, "bytes": row.bytes])
     }
 }

@@ -40,7 +40,7 @@ struct RotateKeysCommand: ParsableCommand {
         do { try CloudMembership.rotateKeys(in: ClusterDirectory(data), endsTokens: force) } catch {
             throw CommandError("\(error)")
         }
-        let done = JSONValue.object([JSONMember("rotated", .bool(true)), JSONMember("directory", .string(directory))])
+        let done = JSONValue(fields: ["rotated": true, "directory": directory])
         print(json ? done.text : "New tokens are now encrypted with a new key.")
     }
 }
@@ -113,10 +113,9 @@ struct PasswordsCommand: ParsableCommand {
     }
 
     private static func document(_ rules: PasswordRules) -> JSONValue {
-        .object([
-            JSONMember("lock_after", .integer(rules.mostFailures)), JSONMember("lock_for", .integer(rules.lockSeconds)),
-            JSONMember("expire_after", .integer(rules.days)), JSONMember("remember", .integer(rules.remembered)),
-            JSONMember("match", .string(rules.pattern)), JSONMember("change_first", .bool(rules.mustBeOwn)),
+        JSONValue(fields: [
+            "lock_after": rules.mostFailures, "lock_for": rules.lockSeconds, "expire_after": rules.days,
+            "remember": rules.remembered, "match": rules.pattern, "change_first": rules.mustBeOwn,
         ])
     }
 

@@ -122,13 +122,10 @@ struct OpenIDCommand: ParsableCommand {
 
     /// Without the secret.
     private func document(_ client: OpenIDClient?) -> JSONValue {
-        func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
-        return .object([
-            JSONMember("provider", .string(provider)), JSONMember("protocol", .string(way)),
-            JSONMember("audience", text(client?.audience)), JSONMember("client_id", text(client?.id)),
-            JSONMember("has_client_secret", .bool(client?.secret != nil)),
-            JSONMember("has_own_keys", .bool(client?.keys != nil)),
-            JSONMember("dashboards", .array((client?.dashboards ?? []).map { .string($0) })),
+        JSONValue(fields: [
+            "provider": provider, "protocol": way, "audience": client?.audience, "client_id": client?.id,
+            "has_client_secret": client?.secret != nil, "has_own_keys": client?.keys != nil,
+            "dashboards": client?.dashboards ?? [],
         ])
     }
 

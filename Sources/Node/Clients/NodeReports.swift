@@ -26,7 +26,7 @@ package struct NodeReports: Sendable {
     /// Blocks for a moment. `nil` for an unknown name.
     package func json(_ name: String) -> JSONValue? {
         switch name {
-        case "version": .object([JSONMember("version", .string(version))])
+        case "version": JSONValue(fields: ["version": version])
         case "time": .number(Double(WallClock.system.ticks) / Double(WallClock.ticksPerSecond))
         case "load": load
         case "mem": memory
@@ -38,26 +38,24 @@ package struct NodeReports: Sendable {
     private func report(_ name: String, _ storage: Servers) -> JSONValue? {
         let devices = storage.handler.status().devices
         func sum(_ name: String, _ value: (DeviceStatus) -> Int64) -> JSONValue {
-            .object([JSONMember(name, .integer(Int(devices.reduce(0) { $0 + value($1) })))])
+            JSONValue(fields: [name: devices.reduce(0) { $0 + value($1) }])
         }
         switch name {
         case "devices":
-            return .object([JSONMember(directory.file("devices"), .array(devices.map { .string($0.name) }))])
+            return JSONValue(fields: [directory.file("devices"): devices.map(\.name)])
         case "diskusage":
             return .array(
                 devices.map { device in
-                    .object([
-                        JSONMember("device", .string(device.name)), JSONMember("mounted", .bool(true)),
-                        JSONMember("size", .integer(Int(device.totalBytes))),
-                        JSONMember("used", .integer(Int(device.totalBytes - device.freeBytes))),
-                        JSONMember("avail", .integer(Int(device.freeBytes))),
+                    JSONValue(fields: [
+                        "device": device.name, "mounted": true, "size": device.totalBytes,
+                        "used": device.totalBytes - device.freeBytes, "avail": device.freeBytes,
                     ])
                 })
         case "unmounted":
             // One whose disk has failed takes no writes: that is what this is watched for.
             return .array(
                 devices.filter { !$0.isWorking }.map {
-                    .object([JSONMember("device", .string($0.name)), JSONMember("mounted", .bool(false))])
+                    JSONValue(fields: ["device": $0.name, "mounted": false])
                 })
         case "async": return sum("async_pending") { $0.pendingUpdates }
         case "quarantined": return sum("objects") { $0.quarantined }
@@ -71,7 +69,7 @@ package struct NodeReports: Sendable {
     /// When a worker has last been through everything.
     private func lastPass(_ name: String, _ worker: String, _ storage: Servers) -> JSONValue? {
         let status = storage.workers.statuses.first { $0.name == worker }
-        return status.map { .object([JSONMember(name, $0.lastPass.map { .integer(Int($0)) } ?? .null)]) }
+        return status.map { JSONValue(fields: [name: $0.lastPass]) }
     }
 
     private func lines(of file: String) -> [Substring] {
@@ -84,11 +82,9 @@ package struct NodeReports: Sendable {
         guard let fields = lines(of: "/proc/loadavg").first?.split(separator: " "), fields.count == 5 else {
             return nil
         }
-        func number(_ index: Int) -> JSONValue { Double(fields[index]).map { .number($0) } ?? .null }
-        return .object([
-            JSONMember("1m", number(0)), JSONMember("5m", number(1)), JSONMember("15m", number(2)),
-            JSONMember("tasks", .string(String(fields[3]))),
-            JSONMember("processes", Int(fields[4]).map { .integer($0) } ?? .null),
+        func number(_ index: Int) -> Double? { Double(fields[index]) }
+        return JSONValue(fields: [
+            "1m": number(0), "5m": number(1), "15m": number(2), "tasks": String(fields[3]), "processes": Int(fields[4]),
         ])
     }
 

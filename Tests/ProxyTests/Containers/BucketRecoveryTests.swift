@@ -43,7 +43,7 @@ struct BucketRecoveryTests {
         #expect(await cluster.put("o", [1, 2, 3]).isStored)
         let found = try #require(try entries(of: catalog).first)
         #expect(found.items == ["s3-future".bytes: [0, 255]] && found.policy == "default")
-        #expect(CatalogEntry(record: found.record) == found)
+        #expect(try CatalogEntry(record: found.record) == found)
         #expect(try catalog.digest().value == first)
         #expect(await cluster.create("second").isStored)
         #expect(try catalog.digest().value != first)

@@ -119,10 +119,9 @@ struct AuditCommand: ParsableCommand {
             guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 16 << 20) }) else {
                 throw CommandError("there is no file \(path)")
             }
-            guard let heads = try? JSONValue(parsing: bytes)["heads"]?.auditValue([AuditLink].self) else {
-                throw CommandError("\(path) is not the output of `ringfort audit verify --json`")
+            do { return try JSONValue(parsing: bytes).read(as: JSONObject.self)["heads"] } catch {
+                throw CommandError("\(path) is not the output of `ringfort audit verify --json`: \(error)")
             }
-            return heads
         }
     }
 }

@@ -58,10 +58,9 @@ struct RingLookupCommand: ParsableCommand {
 
     private func value(_ name: String, _ partition: Int, _ ring: Ring) -> JSONValue {
         func list(_ ids: some Sequence<Int>) -> JSONValue { .array(ids.map { ring.devices[$0]?.json ?? .null }) }
-        return .object([
-            JSONMember("name", .string(name)), JSONMember("partition", .integer(partition)),
-            JSONMember("primaries", list(ring.primaries(of: partition))),
-            JSONMember("handoffs", list(ring.handoffs(of: partition))),
+        return JSONValue(fields: [
+            "name": name, "partition": partition, "primaries": list(ring.primaries(of: partition)),
+            "handoffs": list(ring.handoffs(of: partition)),
         ])
     }
 

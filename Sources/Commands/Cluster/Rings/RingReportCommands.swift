@@ -21,13 +21,10 @@ struct RingShowCommand: ParsableCommand {
         let devices = builder.devices.compactMap { $0 }
         if options.json {
             let list = devices.map { device -> JSONValue in
-                guard case .object(let members) = device.json else { return .null }
-                return .object(
-                    members + [
-                        JSONMember("parts", .integer(parts[device.id])),
-                        JSONMember("balance", .number(balance[device.id])),
-                        JSONMember("removed", .bool(builder.removedDevices.contains(device.id))),
-                    ])
+                device.json.adding([
+                    "parts": parts[device.id], "balance": balance[device.id],
+                    "removed": builder.removedDevices.contains(device.id),
+                ])
             }
             options.report(settings(builder) + [("devices", .array(list))], text: "")
             return
@@ -99,11 +96,9 @@ struct RingDispersionCommand: ParsableCommand {
             required = try builder.requiredOverload()
         } catch { throw RingFailure("\(error)") }
         let list = tiers.map { tier in
-            JSONValue.object([
-                JSONMember("tier", .string(name(tier, builder))),
-                JSONMember("max_replicas", .integer(tier.mostReplicas)),
-                JSONMember("partitions", .array(tier.partitions.map { .integer($0) })),
-                JSONMember("at_risk", .integer(tier.atRisk)),
+            JSONValue(fields: [
+                "tier": name(tier, builder), "max_replicas": tier.mostReplicas, "partitions": tier.partitions,
+                "at_risk": tier.atRisk,
             ])
         }
         options.report(

@@ -83,8 +83,11 @@ struct LoginFolder {
         guard stat(path, &status) == 0, status.st_mode & 0o077 == 0 else {
             throw LaunchError("other users have access to the secrets in \(path); run: chmod 600 \(path)")
         }
-        // A decoder's error could quote a secret.
-        guard var login: SavedLogin = try? JSONValue(parsing: bytes).decoded(), login.hasKnownFormat else {
+        var login: SavedLogin
+        do { login = try JSONValue(parsing: bytes).read() } catch {
+            throw LaunchError("\(path) is damaged, or from a newer release: \(error); run `ringfort login` again")
+        }
+        guard login.hasKnownFormat else {
             throw LaunchError("\(path) is damaged, or from a newer release; run `ringfort login` again")
         }
         login.name = name

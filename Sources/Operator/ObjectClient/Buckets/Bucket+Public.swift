@@ -29,9 +29,9 @@ extension Bucket {
     /// Lets everyone download objects, but not list them.
     package func makePublic() throws {
         let (members, statements) = try policy()
-        let grant = JSONValue.fields([
-            "Sid": .string(Self.publicStatementID), "Effect": .string("Allow"), "Principal": .string("*"),
-            "Action": .string("s3:GetObject"), "Resource": .string("arn:aws:s3:::\(name)/*"),
+        let grant = JSONValue(fields: [
+            "Sid": Self.publicStatementID, "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
+            "Resource": "arn:aws:s3:::\(name)/*",
         ])
         try setPolicy(members, statements.filter { $0["Sid"]?.string != Self.publicStatementID } + [grant])
     }

@@ -18,7 +18,7 @@ package struct ImportFinding: Sendable, CustomStringConvertible {
     package var description: String { "\(kind.rawValue): \(name)" + (reason.map { ": \($0)" } ?? "") }
 
     package var json: JSONValue {
-        .fields(["kind": .string(kind.rawValue), "name": .string(name), "reason": reason.map(JSONValue.string)])
+        JSONValue(omittingNil: ["kind": kind.rawValue, "name": name, "reason": reason])
     }
 }
 

@@ -110,9 +110,7 @@ struct IdentityItems {
 
     /// Without members, this creates or deletes the group.
     private func change(_ group: String, members: [String], isRemoval: Bool) throws {
-        let body = JSONValue.fields([
-            "group": .string(group), "members": .array(members.map(JSONValue.string)), "isRemove": .bool(isRemoval),
-        ])
+        let body = JSONValue(fields: ["group": group, "members": members, "isRemove": isRemoval])
         try admin.send("PUT", "update-group-members", body: body.encoded)
     }
 
@@ -164,7 +162,7 @@ struct IdentityItems {
     private func write(_ user: MinIOIdentities.User, as name: String) throws {
         func status(_ isEnabled: Bool) -> String { isEnabled ? "enabled" : "disabled" }
         let staysEnabled = try user.isEnabled && findUser(name)?.isEnabled == true
-        let body = JSONValue.fields(["secretKey": .string(user.secret), "status": .string(status(staysEnabled))])
+        let body = JSONValue(fields: ["secretKey": user.secret, "status": status(staysEnabled)])
         try admin.send("PUT", "add-user", ["accessKey": name], sealing: body)
         guard let found = try findUser(name) else { throw CommandError("it was not created") }
         for group in Set(user.groups).subtracting(found.groups) { try change(group, members: [name], isRemoval: false) }
@@ -215,17 +213,17 @@ struct IdentityItems {
 
     /// The root user's keys become keys of the user who migrates.
     private func create(_ key: MinIOIdentities.Key, as accessKey: String) throws {
-        func text(_ value: String?) -> JSONValue? { value.flatMap { $0.isEmpty ? nil : .string($0) } }
-        let body = JSONValue.fields([
-            "targetUser": text(key.parent), "accessKey": .string(accessKey), "secretKey": .string(key.secret),
-            "policy": key.policy, "name": text(key.name), "description": text(key.description),
+        func text(_ value: String?) -> String? { value?.isEmpty == true ? nil : value }
+        let body = JSONValue(omittingNil: [
+            "targetUser": text(key.parent), "accessKey": accessKey, "secretKey": key.secret, "policy": key.policy,
+            "name": text(key.name), "description": text(key.description),
             "expiration": text(key.expiration?.description),
         ])
         try admin.send("PUT", "add-service-account", sealing: body)
         guard !key.isEnabled else { return }
         let query = ["accessKey": accessKey]
         do {
-            try admin.send("POST", "update-service-account", query, sealing: .fields(["newStatus": .string("off")]))
+            try admin.send("POST", "update-service-account", query, sealing: JSONValue(fields: ["newStatus": "off"]))
         } catch {
             try admin.send("DELETE", "delete-service-account", query)
             throw error

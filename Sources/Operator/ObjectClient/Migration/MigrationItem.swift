@@ -72,7 +72,7 @@ struct MigrationItem {
 struct PolicyStatements {
     let policy: JSONValue
 
-    static let unlimited = PolicyStatements(policy: .fields(["Statement": .fields(["Effect": .string("Allow")])]))
+    static let unlimited = PolicyStatements(policy: ["Statement": ["Effect": "Allow"]])
 
     /// Empty text stands for a statement that has none, such as one with `NotResource`.
     private func resources(_ statement: JSONValue) -> [String] {
@@ -107,7 +107,7 @@ struct PolicyStatements {
     /// The policy with only those; `nil` if it has none.
     var denying: JSONValue? {
         let denials = statements("deny")
-        return denials.isEmpty ? nil : .fields(["Version": policy["Version"], "Statement": .array(denials)])
+        return denials.isEmpty ? nil : JSONValue(omittingNil: ["Version": policy["Version"], "Statement": denials])
     }
 
     /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer, and still has the

@@ -37,13 +37,12 @@ package struct MigrationReport {
     package var isSuccess: Bool { failures.count == 0 && (isDryRun || differenceCount == 0) }
 
     package var json: JSONValue {
-        .fields([
-            "dry_run": .bool(isDryRun), "buckets": .integer(buckets), "objects": .object(objects.members),
-            "items_written": .integer(itemsWritten), "items_deleted": .integer(itemsDeleted),
-            "not_moved": .array(notMoved.map(JSONValue.string)), "not_checked": .array(unchecked.map(JSONValue.string)),
-            "foreign_users": .array(foreignUsers.map(JSONValue.string)),
-            "failure_count": .integer(failures.count), "failures": .array(failures.first.map(\.json)),
-            "difference_count": .integer(differenceCount), "differences": .array(differences.first.map(\.json)),
+        JSONValue(fields: [
+            "dry_run": isDryRun, "buckets": buckets, "objects": JSONValue.object(objects.members),
+            "items_written": itemsWritten, "items_deleted": itemsDeleted, "not_moved": notMoved,
+            "not_checked": unchecked, "foreign_users": foreignUsers, "failure_count": failures.count,
+            "failures": failures.first.map(\.json), "difference_count": differenceCount,
+            "differences": differences.first.map(\.json),
         ])
     }
 

@@ -30,22 +30,19 @@ package struct PlanReport: Sendable {
     package var json: JSONValue {
         let copies = copied.sorted { $0.index < $1.index }.map { index, size in
             let copy = plan.copies[index]
-            return JSONValue.fields([
-                "source": .string(copy.sourceName), "target": .string(copy.targetName), "size": .integer(Int(size)),
-                "version_id": copy.source?.object?.versionID.map(JSONValue.string),
+            return JSONValue(omittingNil: [
+                "source": copy.sourceName, "target": copy.targetName, "size": size,
+                "version_id": copy.source?.object?.versionID,
             ])
         }
         let removals = removed.sorted().map { index in
             let item = plan.removals[index]
-            return JSONValue.fields([
-                "target": .string(item.description), "version_id": item.object?.versionID.map(JSONValue.string),
-            ])
+            return JSONValue(omittingNil: ["target": item.description, "version_id": item.object?.versionID])
         }
-        return .fields([
-            "dry_run": .bool(isDryRun), "copied": .array(copies), "bytes": .integer(Int(bytes)),
-            "removed": .array(removals), "unchanged": .integer(plan.unchangedCount),
-            "skipped": .array(plan.skipped.map { .string($0.description) }),
-            "failed": .array(failures.map { .fields(["name": .string($0.name), "error": .string($0.reason)]) }),
+        return JSONValue(fields: [
+            "dry_run": isDryRun, "copied": copies, "bytes": bytes, "removed": removals,
+            "unchanged": plan.unchangedCount, "skipped": plan.skipped.map(\.description),
+            "failed": failures.map { JSONValue(fields: ["name": $0.name, "error": $0.reason]) },
         ])
     }
 }

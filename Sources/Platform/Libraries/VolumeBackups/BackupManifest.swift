@@ -20,11 +20,9 @@ package struct BackupManifest: Equatable, Sendable {
     static func pageCount(size: Int64) -> Int { Int((size + IndexPage.span - 1) / IndexPage.span) }
 
     var encoded: [UInt8] {
-        JSONValue.object([
-            JSONMember("format", .string(Self.format)), JSONMember("version", .integer(Self.version)),
-            JSONMember("size", .integer(Int(size))), JSONMember("chunk_count", .integer(chunkCount)),
-            JSONMember("added_bytes", .integer(addedBytes)), JSONMember("details", details),
-            JSONMember("pages", .array(pages.map { $0.map { .string($0.hex) } ?? .null })),
+        JSONValue(fields: [
+            "format": Self.format, "version": Self.version, "size": size, "chunk_count": chunkCount,
+            "added_bytes": addedBytes, "details": details, "pages": pages.map { $0?.hex },
         ]).encoded
     }
 
@@ -49,16 +47,22 @@ extension BackupManifest {
         guard json["version"]?.integer == Self.version else {
             throw BackupError.refused("The backup was made by a later version of Ringfort.")
         }
-        guard let size = json["size"]?.integer.map(Int64.init), (1...Self.maxSize).contains(size),
-            let list = json["pages"]?.array, list.count == Self.pageCount(size: size),
-            let count = json["chunk_count"]?.integer, let added = json["added_bytes"]?.integer
-        else { throw damaged }
-        let pages = try list.map { entry -> ChunkHash? in
-            guard entry != .null else { return nil }
-            guard let hash = entry.string.flatMap(ChunkHash.init(hex:)) else { throw damaged }
+        do { try self.init(json.read(as: JSONObject.self)) } catch {
+            throw BackupError.damaged("The manifest of the backup is damaged: \(error).")
+        }
+    }
+
+    private init(_ object: JSONObject) throws {
+        let size: Int64 = try object["size", where: { (1...Self.maxSize).contains($0) }]
+        let hashes: [String?] = try object["pages", where: { $0.count == Self.pageCount(size: size) }]
+        let pages = try hashes.map { text -> ChunkHash? in
+            guard let text else { return nil }
+            guard let hash = ChunkHash(hex: text) else { throw object.invalid("pages") }
             return hash
         }
-        self.init(size: size, details: json["details"] ?? .null, chunkCount: count, addedBytes: added, pages: pages)
+        try self.init(
+            size: size, details: object["details"], chunkCount: object["chunk_count"],
+            addedBytes: object["added_bytes"], pages: pages)
     }
 }
 

@@ -120,13 +120,14 @@ package final class BucketsPart: CopyPart {
         let later: [BucketName: CatalogEntry]? = try copy.readLater(for: recovery.request) { newest in
             var entries: [BucketName: CatalogEntry] = [:]
             try newest.forEach { record in
-                if let entry = CatalogEntry(record: record) { entries[entry.name] = entry }
+                if let entry = try? CatalogEntry(record: record) { entries[entry.name] = entry }
             }
             return entries
         }
         try copy.forEach { record in
-            guard var entry = CatalogEntry(record: record) else {
-                throw CommandError("the copy of the buckets is damaged")
+            var entry: CatalogEntry
+            do { entry = try CatalogEntry(record: record) } catch {
+                throw CommandError("the copy of the buckets is damaged: \(error)")
             }
             // Beside `AUTH_PROJECT`, services can keep an account for a project under another prefix.
             let owner = String(decoding: entry.account.drop { $0 != UInt8(ascii: "_") }.dropFirst(), as: UTF8.self)

@@ -13,7 +13,7 @@ struct SharedReplicas {
     init(_ copy: PartCopy, remotes: [String: Remote]) throws {
         self.remotes = remotes
         try copy.forEach { record in
-            let destinations = CatalogEntry(record: record)?.remoteDestinations ?? []
+            let destinations = (try? CatalogEntry(record: record))?.remoteDestinations ?? []
             for address in Set(destinations.map { self.address(of: $0) }) { sources[address, default: 0] += 1 }
             for other in destinations where remotes[other.remote] == nil { unplaced.insert("\(other.bucket)") }
         }

@@ -23,10 +23,7 @@ package struct Invitation {
     }
 
     package var json: JSONValue {
-        .object([
-            JSONMember("token", .string(token)), JSONMember("role", .string(role.rawValue)),
-            JSONMember("expires", .integer(Int(expiry))), JSONMember("command", command.map { .string($0) } ?? .null),
-        ])
+        JSONValue(fields: ["token": token, "role": role.rawValue, "expires": expiry, "command": command])
     }
 
     /// The next machine is taken to be like this one.

@@ -57,17 +57,14 @@ struct InventoryTable {
     func manifest(_ files: [File], began: Int64) -> [UInt8] {
         func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
         let files = files.map { file in
-            JSONValue.object([
-                JSONMember("key", text(fileName(file.number))), JSONMember("size", .integer(Int(file.size))),
-                JSONMember("MD5checksum", text(ByteText.hex(file.md5))),
+            JSONValue(fields: [
+                "key": text(fileName(file.number)), "size": file.size, "MD5checksum": text(ByteText.hex(file.md5)),
             ])
         }
-        return JSONValue.object([
-            JSONMember("sourceBucket", text(bucket)),
-            JSONMember("destinationBucket", text(Array("arn:aws:s3:::".utf8) + configuration.bucket)),
-            JSONMember("version", .string("2016-11-30")), JSONMember("creationTimestamp", .string("\(began * 1000)")),
-            JSONMember("fileFormat", .string("CSV")), JSONMember("fileSchema", .string(schema)),
-            JSONMember("files", .array(files)),
+        return JSONValue(fields: [
+            "sourceBucket": text(bucket), "destinationBucket": text(Array("arn:aws:s3:::".utf8) + configuration.bucket),
+            "version": "2016-11-30", "creationTimestamp": "\(began * 1000)", "fileFormat": "CSV", "fileSchema": schema,
+            "files": files,
         ]).encoded
     }
 

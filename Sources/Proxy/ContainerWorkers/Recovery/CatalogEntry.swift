@@ -184,38 +184,29 @@ package struct CatalogEntry: Equatable, Sendable {
 }
 
 extension CatalogEntry {
-    /// `nil` if it is not what `record` returns.
-    package init?(record: JSONValue) {
-        guard let account = record["account"]?.string, let bucket = record["bucket"]?.string,
-            let pairs = record["items"]?.array
-        else { return nil }
-        self.account = Array(account.utf8)
-        self.bucket = Array(bucket.utf8)
-        policy = record["policy"]?.string ?? ""
-        objects = Int64(record["objects"]?.integer ?? 0)
-        bytes = Int64(record["bytes"]?.integer ?? 0)
-        hasS3Name = record["s3_name"] == .bool(true)
-        replicaID = record["replica_id"]?.string ?? ""
-        mark = record["recovering"]?.string.flatMap { RecoveryMark(stored: Array($0.utf8)) }
-        for pair in pairs {
-            let fields = (pair.array ?? []).compactMap { field in
-                field.string.flatMap { ByteText.bytes(base64: $0.utf8) }
-            }
-            guard fields.count == 2 else { return nil }
-            items[fields[0]] = fields[1]
+    /// Throws if it is not what `record` returns.
+    package init(record: JSONValue) throws {
+        let object: JSONObject = try record.read()
+        account = Array(try (object["account"] as String).utf8)
+        bucket = Array(try (object["bucket"] as String).utf8)
+        policy = try object["policy"]
+        objects = try object["objects"]
+        bytes = try object["bytes"]
+        hasS3Name = try object["s3_name"]
+        replicaID = try object["replica_id", default: ""]
+        if object.has("recovering") { mark = try object.parse("recovering") { RecoveryMark(stored: Array($0.utf8)) } }
+        for pair in try object["items"] as [[[UInt8]]] {
+            guard pair.count == 2 else { throw object.invalid("items") }
+            items[pair[0]] = pair[1]
         }
     }
 
     package var record: JSONValue {
-        func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
-        let pairs = headers.map { JSONValue.array([text(ByteText.base64($0.name)), text(ByteText.base64($0.value))]) }
-        let members = [
-            JSONMember("account", text(account)), JSONMember("bucket", text(bucket)),
-            JSONMember("policy", .string(policy)),
-            JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
-            JSONMember("s3_name", .bool(hasS3Name)), JSONMember("replica_id", .string(replicaID)),
-            JSONMember("items", .array(pairs)),
-        ]
-        return .object(members + (mark.map { [JSONMember("recovering", text($0.stored))] } ?? []))
+        func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+        return JSONValue(omittingNil: [
+            "account": text(account), "bucket": text(bucket), "policy": policy, "objects": objects, "bytes": bytes,
+            "s3_name": hasS3Name, "replica_id": replicaID, "items": headers.map { [$0.name, $0.value] },
+            "recovering": mark.map { text($0.stored) },
+        ])
     }
 }

@@ -149,28 +149,22 @@ final class ReplicationLease {
 
 extension ReplicationLease.Record {
     var stored: ByteBuffer {
-        let json = JSONValue.object([
-            JSONMember("account", .string(account)), JSONMember("bucket", .string(bucket)),
-            JSONMember("remote", .string(destination.remote)), JSONMember("remote_bucket", .string(destination.bucket)),
-            JSONMember("holder", .integer(holder)), JSONMember("expires", .integer(Int(expires))),
-            JSONMember("problem", .string(problem)), JSONMember("scanning", .bool(isScanning)),
-            JSONMember("failed", .integer(failed)), JSONMember("failed_example", .string(failedExample)),
-            JSONMember("lacks_key", .bool(lacksKey)),
+        let json = JSONValue(fields: [
+            "account": account, "bucket": bucket, "remote": destination.remote, "remote_bucket": destination.bucket,
+            "holder": holder, "expires": expires, "problem": problem, "scanning": isScanning, "failed": failed,
+            "failed_example": failedExample, "lacks_key": lacksKey,
         ])
         return ByteBuffer(bytes: json.encoded)
     }
 
-    init?(stored: ByteBuffer) {
-        guard let json = try? JSONValue(parsing: Array(stored.readableBytesView)),
-            let account = json["account"]?.string,
-            let bucket = json["bucket"]?.string, let remote = json["remote"]?.string,
-            let remoteBucket = json["remote_bucket"]?.string, let holder = json["holder"]?.integer,
-            let expires = json["expires"]?.integer, let problem = json["problem"]?.string
-        else { return nil }
-        self.init(
-            account: account, bucket: bucket, destination: RemoteDestination(remote: remote, bucket: remoteBucket),
-            holder: holder, expires: Int64(expires), problem: problem, isScanning: json["scanning"] == .bool(true),
-            failed: json["failed"]?.integer ?? 0, failedExample: json["failed_example"]?.string ?? "",
-            lacksKey: json["lacks_key"] == .bool(true))
+    init?(stored: ByteBuffer) { try? self.init(JSONValue(parsing: stored.readableBytesView).read(as: JSONObject.self)) }
+
+    private init(_ object: JSONObject) throws {
+        try self.init(
+            account: object["account"], bucket: object["bucket"],
+            destination: RemoteDestination(remote: object["remote"], bucket: object["remote_bucket"]),
+            holder: object["holder"], expires: object["expires"], problem: object["problem"],
+            isScanning: object["scanning", default: false], failed: object["failed", default: 0],
+            failedExample: object["failed_example", default: ""], lacksKey: object["lacks_key", default: false])
     }
 }

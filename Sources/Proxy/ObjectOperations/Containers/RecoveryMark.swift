@@ -25,21 +25,19 @@ package struct RecoveryMark: Equatable, Sendable {
 
     package init(objects: Int64) { self.objects = objects }
 
-    init?(stored: [UInt8]) {
-        guard let json = try? JSONValue(parsing: stored), let objects = json["objects"]?.integer else { return nil }
-        self.objects = Int64(objects)
-        until = json["until"]?.integer.map { Int64($0) }
-        shared = json["shared"]?.array?.compactMap(\.string) ?? []
-        isDrill = json["drill"] == .bool(true)
-        awaitedKeys = json["keys"]?.array?.compactMap(\.string) ?? []
+    init?(stored: [UInt8]) { try? self.init(JSONValue(parsing: stored).read(as: JSONObject.self)) }
+
+    private init(_ object: JSONObject) throws {
+        objects = try object["objects"]
+        until = try object["until"]
+        shared = try object["shared", default: []]
+        isDrill = try object["drill", default: false]
+        awaitedKeys = try object["keys", default: []]
     }
 
     var stored: [UInt8] {
-        JSONValue.object([
-            JSONMember("objects", .integer(Int(objects))),
-            JSONMember("until", until.map { .integer(Int($0)) } ?? .null),
-            JSONMember("shared", .array(shared.map { .string($0) })), JSONMember("drill", .bool(isDrill)),
-            JSONMember("keys", .array(awaitedKeys.map { .string($0) })),
+        JSONValue(fields: [
+            "objects": objects, "until": until, "shared": shared, "drill": isDrill, "keys": awaitedKeys,
         ]).encoded
     }
 }

@@ -88,32 +88,31 @@ package struct Remote: Equatable, Sendable {
 
     /// The value of its setting.
     package var stored: String {
-        JSONValue.object([
-            JSONMember("url", .string(url)), JSONMember("region", .string(region)),
-            JSONMember("accounts", accounts.map { .array($0.map { .string($0) }) } ?? .null),
-            JSONMember("allow_unencrypted", .bool(allowsUnencrypted)),
-            JSONMember("rate_limit", rateLimit.map { .integer($0) } ?? .null),
-            JSONMember("share_deletes", .bool(sharesDeletes)),
-            JSONMember("credentials", .string(String(decoding: ByteText.base64(sealedCredentials), as: UTF8.self))),
+        JSONValue(fields: [
+            "url": url, "region": region, "accounts": accounts, "allow_unencrypted": allowsUnencrypted,
+            "rate_limit": rateLimit, "share_deletes": sharesDeletes, "credentials": sealedCredentials,
         ]).text
+    }
+
+    private init(name: String, stored: JSONValue) throws {
+        let object: JSONObject = try stored.read()
+        // Only an explicit null stands for all accounts.
+        guard stored["accounts"] != nil else { throw object.invalid("accounts") }
+        try self.init(
+            name: name, url: object["url"], region: object["region"], accounts: object["accounts"],
+            allowsUnencrypted: object["allow_unencrypted", default: false], rateLimit: object["rate_limit"])
+        sharesDeletes = try object["share_deletes", default: false]
+        sealedCredentials = try object["credentials"]
     }
 
     /// The remotes among a cluster's settings, by name.
     package static func all(in settings: [String: String]) throws(SettingError) -> [String: Remote] {
         var remotes: [String: Remote] = [:]
         for (setting, value) in settings where setting.hasPrefix(settingPrefix) {
-            guard let json = try? JSONValue(parsing: Array(value.utf8)), let url = json["url"]?.string,
-                let region = json["region"]?.string, let accounts = json["accounts"],
-                accounts == .null || accounts.array != nil,
-                let sealed = json["credentials"]?.string.flatMap({ ByteText.bytes(base64: $0.utf8) })
-            else { throw SettingError("\(setting) is not valid: use `ringfort remote add`") }
-            var remote = try Remote(
-                name: String(setting.dropFirst(settingPrefix.count)), url: url, region: region,
-                accounts: accounts.array?.compactMap(\.string),
-                allowsUnencrypted: json["allow_unencrypted"] == .bool(true), rateLimit: json["rate_limit"]?.integer)
-            remote.sharesDeletes = json["share_deletes"] == .bool(true)
-            remote.sealedCredentials = sealed
-            remotes[remote.name] = remote
+            let name = String(setting.dropFirst(settingPrefix.count))
+            do { remotes[name] = try Remote(name: name, stored: JSONValue(parsing: value.utf8)) } catch {
+                throw error as? SettingError ?? SettingError("\(setting) is not valid: \(error). Use `ringfort remote add`")
+            }
         }
         return remotes
     }

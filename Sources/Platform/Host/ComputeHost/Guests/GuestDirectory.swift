@@ -28,10 +28,9 @@ struct GuestDirectory {
 
     func load() throws -> GuestRecord? {
         guard let bytes = try AtomicFile.read(recordPath, limit: 1 << 20) else { return nil }
-        guard let json = try? JSONValue(parsing: bytes), let record = GuestRecord(json: json) else {
-            throw HypervisorError.failed("\(recordPath) is damaged, or a newer ringfort wrote it.")
+        do { return try GuestRecord(json: JSONValue(parsing: bytes)) } catch {
+            throw HypervisorError.failed("\(recordPath) is damaged, or a newer ringfort wrote it: \(error).")
         }
-        return record
     }
 
     func save(_ record: GuestRecord) throws {

@@ -25,23 +25,17 @@ struct GuestRecord: Equatable, Sendable {
 
     init(id: String) { defaults = DeviceDefaults(guest: id) }
 
-    /// `nil` if it is damaged or of another version.
-    init?(json: JSONValue) {
-        func decode<Value: Decodable>(_ value: JSONValue?) throws -> Value {
-            try ValueDecoder.decode(Value.self, from: value ?? .null, named: "guest")
-        }
-        guard json["version"]?.integer == Self.version, let disks = json["disks"]?.array,
-            let interfaces = json["interfaces"]?.array
-        else { return nil }
-        do {
-            defaults = try decode(json["defaults"])
-            phase = try decode(json["phase"])
-            self.disks = try disks.map { try decode($0) }
-            self.interfaces = try interfaces.map { try decode($0) }
-            startedAt = try decode(json["started_at"])
-            isQuiesced = try decode(json["is_quiesced"])
-            staysPaused = try decode(json["stays_paused"])
-        } catch { return nil }
+    /// Throws if it is damaged or of another version.
+    init(json: JSONValue) throws {
+        let object: JSONObject = try json.read()
+        guard try object["version"] as Int == Self.version else { throw object.invalid("version") }
+        defaults = try object["defaults"]
+        phase = try object["phase"]
+        disks = try object["disks"]
+        interfaces = try object["interfaces"]
+        startedAt = try object["started_at"]
+        isQuiesced = try object["is_quiesced"]
+        staysPaused = try object["stays_paused"]
     }
 
     /// Combines this with the state of the domain, which is `nil` if libvirt has none.
@@ -55,21 +49,9 @@ struct GuestRecord: Equatable, Sendable {
     }
 
     var json: JSONValue {
-        let disks = disks.map { disk -> JSONValue in
-            [
-                "volume_id": .string(disk.volumeID), "attachment_id": .string(disk.attachmentID),
-                "device": .string(disk.device), "boot_index": disk.bootIndex.stored, "is_cdrom": .bool(disk.isCDROM),
-                "is_read_only": .bool(disk.isReadOnly), "bus": disk.bus.stored,
-            ]
-        }
-        let interfaces = interfaces.map { port -> JSONValue in
-            ["port_id": .string(port.portID), "mac_address": .string(port.macAddress), "mtu": .integer(port.mtu)]
-        }
-        return [
-            "version": .integer(Self.version), "phase": phase.stored, "defaults": defaults.stored,
-            "disks": .array(disks),
-            "interfaces": .array(interfaces), "started_at": .integer(startedAt), "is_quiesced": .bool(isQuiesced),
-            "stays_paused": .bool(staysPaused),
-        ]
+        JSONValue(fields: [
+            "version": Self.version, "phase": phase, "defaults": defaults, "disks": disks, "interfaces": interfaces,
+            "started_at": startedAt, "is_quiesced": isQuiesced, "stays_paused": staysPaused,
+        ])
     }
 }

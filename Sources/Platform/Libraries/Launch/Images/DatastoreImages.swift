@@ -36,10 +36,10 @@ package struct DatastoreImages {
             guard let bytes = try AtomicFile.read(path, limit: Self.maxDeclarationBytes),
                 access("\(directory)/\(name).qcow2", F_OK) == 0
             else { throw LaunchError("\(directory) does not have both \(name).qcow2 and \(name).json") }
-            guard let json = try? JSONValue(parsing: SavedText.utf8(bytes)),
-                let declaration: Declaration = try? json.decoded()
-            else { throw LaunchError("\(path) is not the declaration of a database engine") }
-            return (name, declaration, json)
+            do {
+                let json = try JSONValue(parsing: SavedText.utf8(bytes))
+                return (name, try json.read(), json)
+            } catch { throw LaunchError("\(path) is not the declaration of a database engine: \(error)") }
         }
     }
 
