@@ -1,13 +1,21 @@
 import PlatformKit
 import SQL
 import ServiceAPI
+import Synchronization
 import VirtualDisk
 import VolumeBackups
 
 /// Creates, uses, moves and releases the keys of volumes in the key manager. Never call it in a transaction.
-struct VolumeKeys: DiskKeys {
-    let database: Database
-    let keyManager: @Sendable () -> (any KeyService)?
+final class VolumeKeys: DiskKeys {
+    private let database: Database
+    private let keyManager: @Sendable () -> (any KeyService)?
+    /// The database's revision when no key was unused. The search parses many rows, so it waits for a change.
+    private let searchedRevision = Mutex<UInt64?>(nil)
+
+    init(database: Database, keyManager: @escaping @Sendable () -> (any KeyService)?) {
+        self.database = database
+        self.keyManager = keyManager
+    }
 
     private func service() throws -> any KeyService {
         guard let service = keyManager() else {
@@ -64,7 +72,10 @@ struct VolumeKeys: DiskKeys {
     }
 
     private func releaseUnused(under leases: Leases, goesOn: () -> Bool) throws {
+        let revision = database.revision
+        guard searchedRevision.withLock({ $0 != revision }) else { return }
         let unused = try database.read(VolumeKey.unused)
+        if unused.isEmpty { searchedRevision.withLock { $0 = revision } }
         guard !unused.isEmpty, let lease = try leases.acquire("keys") else { return }
         defer { lease.release() }
         for id in unused.sorted() where goesOn() {
@@ -90,7 +101,7 @@ struct VolumeKeys: DiskKeys {
 
     /// A guest whose key is disabled only seems to hang.
     var healthCheck: HealthCheck {
-        HealthCheck("volume-keys", every: .seconds(15)) { outcome in
+        HealthCheck("volume-keys", every: .seconds(15)) { [self] outcome in
             let condition = "id IN (SELECT volume_id FROM attachment) AND json_has(disk, ?)"
             let attached = try database.read { try Volume.all(where: condition, [.text("key_id")], in: $0) }
             let ids = try attached.filter { try $0.disk?.keyID.flatMap(isEnabled) != true }.map(\.id.text).sorted()
