@@ -150,7 +150,7 @@ let package = Package(
             "VolumeBackups", "Platform/Libraries/VolumeBackups",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "S3Protocol", "CCrypto",
-                "CKernel", "CLZ4",
+                "CKernel", "CLZ4", "TextFiles",
             ]),
         target("ServiceAPI", "Platform/API", ["Addressing", "Encoding", "JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
@@ -270,7 +270,7 @@ let package = Package(
             "Launch", "Platform/Libraries/Launch",
             [
                 "Addressing", "CCrypto", "Cryptography", "Daemon", "DiskImages", "Encoding", "HTTPClient", "JSON",
-                "Login", "PlatformKit", "ServiceAPI",
+                "Login", "PlatformKit", "ServiceAPI", "TextFiles",
             ]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/Services/DashboardAssets",
@@ -301,19 +301,22 @@ let package = Package(
         target(
             "LocalNode", "Operator/LocalNode",
             [
-                "Access", "CKernel", "ClusterMap", "Daemon", "Encoding", "JSON", "Ring", "StorageWire", logging,
-                nioCore, nioPosix,
+                "Access", "CKernel", "ClusterMap", "Daemon", "Encoding", "JSON", "Ring", "StorageWire", "TextFiles",
+                logging, nioCore, nioPosix,
             ]),
 
         // Floor 4
         target(
             "ObjectClient", "Operator/ObjectClient",
-            ["LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", "Zlib", nioCore]),
+            [
+                "LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol",
+                "CKernel", "TextFiles", "Zlib", nioCore,
+            ]),
         target(
             "Login", "Operator/Login",
             [
                 "Access", "CCrypto", "CSSL", "Daemon", "Encoding", "Faults", "HTTPClient", "JSON", "Monitoring",
-                "S3Protocol", "TLS", yams,
+                "S3Protocol", "TLS", "TextFiles", yams,
             ]),
         target(
             "StoreClient", "Operator/StoreClient",

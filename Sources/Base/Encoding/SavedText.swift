@@ -1,4 +1,5 @@
-/// Reads text files in the encodings that editors and shells save them in.
+/// Text as editors and shells save it, where `TextFile` does not apply: in a request's body, or in a file that may be
+/// binary.
 package enum SavedText {
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 

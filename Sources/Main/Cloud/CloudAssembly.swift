@@ -19,6 +19,7 @@ import NIOPosix
 import PlatformKit
 import ProxyRouter
 import Synchronization
+import TextFiles
 import VirtualDisk
 
 /// The services of OpenStack that run beside the store, on a port of their own. They keep what they know in `DIR/cloud`.
@@ -279,9 +280,9 @@ final class CloudAssembly: Sendable {
 
     /// Who may do what with which properties of images; `nil` where there is no such file.
     private static func protections(_ path: String, logger: Logger) throws -> PropertyProtections? {
-        guard let text = try AtomicFile.read(path, limit: 1 << 20) else { return nil }
+        guard let text = try TextFile.read(path, limit: 1 << 20) else { return nil }
         do {
-            let protections = try PropertyProtections(String(decoding: SavedText.utf8(text), as: UTF8.self))
+            let protections = try PropertyProtections(text)
             for problem in protections.problems {
                 logger.warning(
                     "A property protection rule may not work as intended",

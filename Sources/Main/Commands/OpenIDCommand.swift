@@ -91,11 +91,11 @@ struct OpenIDCommand: ParsableCommand {
             if clientID.isEmpty { changed.secret = nil }
         }
         if let clientSecretFile {
-            let secret = String(decoding: try Self.read(clientSecretFile), as: UTF8.self)
+            let secret = try ProcessEnvironment.text(ofFile: clientSecretFile, limit: Self.largestFile)
             changed.secret = String(secret.reversed().drop { $0.isNewline }.reversed())
         }
         if let keys {
-            let text = keys.isEmpty ? [] : try Self.read(keys)
+            let text = keys.isEmpty ? [] : Array(try ProcessEnvironment.text(ofFile: keys, limit: Self.largestFile).utf8)
             do { changed.keys = keys.isEmpty ? JSONValue?.none : try JSONValue(parsing: text) } catch {
                 let position = SavedText.position(of: error.offset, in: text)
                 throw CommandError("\(keys) is not valid JSON: \(position): \(error.reason)")
@@ -111,13 +111,6 @@ struct OpenIDCommand: ParsableCommand {
             }
         }
         client = changed
-    }
-
-    private static func read(_ path: String) throws -> [UInt8] {
-        guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: largestFile) }) else {
-            throw CommandError("there is no file \(path)")
-        }
-        return SavedText.utf8(bytes)
     }
 
     /// Without the secret.

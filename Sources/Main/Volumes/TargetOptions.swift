@@ -1,6 +1,5 @@
 import ArgumentParser
 import Daemon
-import Encoding
 import Launch
 import LocalNode
 import VolumeBackups
@@ -91,14 +90,8 @@ struct TargetOptions: ParsableArguments {
     }
 
     private static func secret(in path: String) throws -> String {
-        guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 4096) }) else {
-            throw CommandError("\(path) does not exist.")
-        }
-        let text = SavedText.utf8(bytes)
-        let lines = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline)
-        guard lines.count == 1, !text.contains(0) else {
-            throw CommandError("\(path) must hold one line of text.")
-        }
+        let lines = try ProcessEnvironment.text(ofFile: path, limit: 4096).split(whereSeparator: \.isNewline)
+        guard lines.count == 1 else { throw CommandError("\(path) must hold one line of text.") }
         return String(lines[0])
     }
 

@@ -1,6 +1,7 @@
 import Daemon
 import Encoding
 import Glibc
+import TextFiles
 
 /// The environment of this process.
 package enum ProcessEnvironment {
@@ -25,13 +26,16 @@ package enum ProcessEnvironment {
 
     /// Reads a one-line file, such as a secret, without a byte order mark or its final line break.
     package static func contents(ofFile path: String) throws -> String {
-        guard let saved = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
-            throw CommandError("\(path) does not exist")
-        }
-        var bytes = SavedText.utf8(saved)
+        var bytes = Array(try text(ofFile: path, limit: maxFileSize).utf8)
         while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
-        guard !bytes.isEmpty, let text = String(validating: bytes, as: UTF8.self) else {
-            throw CommandError("\(path) is empty or is not UTF-8 text")
+        guard !bytes.isEmpty else { throw CommandError("\(path) is empty") }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// Reads a text file with the rights of the user who runs the command.
+    package static func text(ofFile path: String, limit: Int) throws -> String {
+        guard let text = try FileOwner.asCaller({ try TextFile.read(path, limit: limit) }) else {
+            throw CommandError("\(path) does not exist")
         }
         return text
     }

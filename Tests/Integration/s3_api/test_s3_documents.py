@@ -191,7 +191,7 @@ class DocumentTests(PolicyTestCase):
         file.write_text(text.replace('"Allow",', '"Allow",,'))
         self.assertIn("line 3", ringfort("user", "policy", "set", *arguments, file, check=False).stderr)
         endless = ringfort("user", "policy", "set", *arguments, "/dev/zero", check=False)
-        self.assertIn("too large for a policy", endless.stderr)
+        self.assertIn("/dev/zero: File too large", endless.stderr)
 
     def test_bulk_delete_files(self):
         names = f"/{self.name}/a\r\n/{self.name}/b\r\n"

@@ -45,12 +45,11 @@ struct UserPolicyCommand: ParsableCommand {
         private static let maxFileSize = 1 << 20
 
         func run() throws {
-            var document = try FileOwner.asCaller {
-                try RingFileAccess.read(file == "-" ? "/dev/stdin" : file, of: "a policy", limit: Self.maxFileSize)
-            }
+            let path = file == "-" ? "/dev/stdin" : file
+            var document = Array(try ProcessEnvironment.text(ofFile: path, limit: Self.maxFileSize).utf8)
             if minio { document = MinIOPolicy.translate(userPolicy: document) }
             do { try UserPolicy.check(document) } catch { throw CommandError("\(file): \(error.message)") }
-            let text = String(decoding: SavedText.utf8(document), as: UTF8.self)
+            let text = String(decoding: document, as: UTF8.self)
             try options.show(SetUserPolicy(user: user.text, name: name, document: text))
         }
     }

@@ -1,4 +1,3 @@
-import Encoding
 import Glibc
 import Yams
 
@@ -88,10 +87,10 @@ package struct CloudsFile {
     }
 
     private static func read(_ path: String) throws -> [String: Cloud] {
-        let bytes = SavedText.utf8(try InputFile.read(path, limit: maxFileBytes))
-        try InputFile.checkYAML(bytes, from: path)
+        let text = try InputFile.text(path, limit: maxFileBytes)
+        try InputFile.checkYAML(Array(text.utf8), from: path)
         do {
-            return try YAMLDecoder().decode(Document.self, from: String(decoding: bytes, as: UTF8.self)).clouds
+            return try YAMLDecoder().decode(Document.self, from: text).clouds
         } catch DecodingError.typeMismatch(_, let context) where !context.codingPath.isEmpty {
             let key = context.codingPath.map(\.stringValue).joined(separator: ".")
             throw LaunchError("\(key) in \(path) has the wrong type; check its indentation and quotes")

@@ -2,17 +2,24 @@ import CYaml
 import Daemon
 import Encoding
 import Glibc
+import TextFiles
 
 /// Reads and checks files that the user has written. They can hold secrets, so errors name a line but never quote it.
 package enum InputFile {
     private static let maxYAMLDepth = 64
 
     package static func read(_ path: String, limit: Int) throws -> [UInt8] {
+        try existing(path, limit: limit) { try AtomicFile.read(path, limit: limit) }
+    }
+
+    package static func text(_ path: String, limit: Int) throws -> String {
+        try existing(path, limit: limit) { try TextFile.read(path, limit: limit) }
+    }
+
+    private static func existing<Content>(_ path: String, limit: Int, _ read: () throws -> Content?) throws -> Content {
         do {
-            guard let bytes = try AtomicFile.read(path, limit: limit) else {
-                throw LaunchError("\(path) does not exist")
-            }
-            return bytes
+            guard let content = try read() else { throw LaunchError("\(path) does not exist") }
+            return content
         } catch let error as FileError where error.code == EFBIG {
             throw LaunchError("\(path) exceeds the limit of \(limit) bytes")
         }

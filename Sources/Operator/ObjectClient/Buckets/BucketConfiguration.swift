@@ -1,10 +1,9 @@
-import Daemon
-import Encoding
 import HTTPClient
 package import JSON
 import LocalNode
 import NIOCore
 import S3Protocol
+import TextFiles
 
 /// Reads and changes a bucket's lifecycle rules, object lock, default encryption and policy.
 package struct BucketConfiguration {
@@ -34,10 +33,10 @@ package struct BucketConfiguration {
 
     /// Reads a file with a policy or with lifecycle rules.
     package static func json(at path: String) throws -> JSONValue {
-        guard let bytes = try AtomicFile.read(path, limit: maxFileBytes) else {
+        guard let text = try TextFile.read(path, limit: maxFileBytes) else {
             throw CommandError("there is no such file")
         }
-        return try JSONValue(parsing: SavedText.utf8(bytes))
+        return try JSONValue(parsing: Array(text.utf8))
     }
 
     /// Runs `read`, unless the endpoint lacks that setting or these keys may not see it.

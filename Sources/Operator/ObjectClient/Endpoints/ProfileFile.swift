@@ -1,6 +1,6 @@
-import Daemon
 import Encoding
 import LocalNode
+import TextFiles
 
 /// `~/.aws/config` or `~/.aws/credentials`. Errors name a line but never quote it, because it may hold a secret.
 struct ProfileFile {
@@ -13,8 +13,8 @@ struct ProfileFile {
 
     /// A missing file is empty.
     init(path: String?) throws {
-        guard let path, let bytes = try AtomicFile.read(path, limit: Self.maxBytes) else { return }
-        let lines = SavedText.utf8(bytes).text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        guard let path, let text = try TextFile.read(path, limit: Self.maxBytes) else { return }
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         for (index, line) in lines.enumerated() {
             do { try read(line) } catch { throw CommandError("\(path), line \(index + 1): \(error)") }
         }

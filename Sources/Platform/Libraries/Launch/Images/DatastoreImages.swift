@@ -1,9 +1,9 @@
 import Daemon
-import Encoding
 import Glibc
 import JSON
 import PlatformKit
 import ServiceAPI
+import TextFiles
 
 /// A directory of database images, as their build writes it: `ENGINE.qcow2`, and its declaration in `ENGINE.json`.
 package struct DatastoreImages {
@@ -33,11 +33,11 @@ package struct DatastoreImages {
         self.directory = directory
         self.engines = try names.map { name in
             let path = "\(directory)/\(name).json"
-            guard let bytes = try AtomicFile.read(path, limit: Self.maxDeclarationBytes),
+            guard let text = try TextFile.read(path, limit: Self.maxDeclarationBytes),
                 access("\(directory)/\(name).qcow2", F_OK) == 0
             else { throw LaunchError("\(directory) does not have both \(name).qcow2 and \(name).json") }
             do {
-                let json = try JSONValue(parsing: SavedText.utf8(bytes))
+                let json = try JSONValue(parsing: Array(text.utf8))
                 return (name, try json.read(), json)
             } catch { throw LaunchError("\(path) is not the declaration of a database engine: \(error)") }
         }

@@ -1,4 +1,3 @@
-import Encoding
 import JSON
 import Login
 import PlatformKit
@@ -61,7 +60,7 @@ package struct KeyClient {
         url: String, key: String, mount: String, namespace: String?, tokenFile: String, caFile: String?,
         leavingUnreadable: Bool
     ) throws -> CommandResult {
-        let text = String(decoding: SavedText.utf8(try InputFile.read(tokenFile, limit: 16 << 10)), as: UTF8.self)
+        let text = try InputFile.text(tokenFile, limit: 16 << 10)
         let words = text.split(whereSeparator: \.isWhitespace)
         guard words.count == 1, words[0].count <= 4096 else {
             throw LaunchError("\(tokenFile) must hold only the token")

@@ -18,10 +18,7 @@ struct SSHKey {
 
     /// Reads a file with one public key.
     static func read(_ path: String) throws -> SSHKey {
-        guard let bytes = try AtomicFile.read(path, limit: maxFileBytes) else {
-            throw LaunchError("\(path) does not exist")
-        }
-        let contents = String(decoding: SavedText.utf8(bytes), as: UTF8.self)
+        let contents = try InputFile.text(path, limit: maxFileBytes)
         guard !contents.contains("PRIVATE KEY") else {
             throw LaunchError("\(path) is a private key; --key takes the public one, such as \(path).pub")
         }
