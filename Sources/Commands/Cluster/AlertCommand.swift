@@ -1,5 +1,6 @@
 import Alerts
 import ArgumentParser
+import Encoding
 import JSON
 
 /// `ringfort alert`: the channels that the findings of `doctor` are sent to.
@@ -119,11 +120,12 @@ struct AlertCommand: ParsableCommand {
                 }
                 return print(JSONValue.object([JSONMember("channels", .array(list))]).text)
             }
-            print("NAME".padded(16), "KIND".padded(8), "DESTINATION")
+            var table = TextTable("NAME", "KIND", "DESTINATION")
             for channel in state.channels.values {
-                print(channel.name.padded(16), channel.kind.padded(8), channel.destination)
-                if let failure = state.failures[channel.id] { print("    Failing: \(failure)") }
+                table.add(channel.name, channel.kind, channel.destination)
+                if let failure = state.failures[channel.id] { table.add("    Failing: \(failure)") }
             }
+            print(table)
         }
     }
 

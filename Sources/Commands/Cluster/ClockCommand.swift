@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import Dates
+import Encoding
 import JSON
 import NIOCore
 import Ring
@@ -60,11 +61,12 @@ struct ClockCommand: ParsableCommand {
         if options.json {
             print(JSONValue.object([JSONMember("nodes", .array(nodes.map(json)))]).text)
         } else {
-            print("NODE".padded(20), "TRUSTED TIME".padded(22), "STATE")
+            var table = TextTable("NODE", "TRUSTED TIME", "STATE")
             for (name, status) in nodes {
                 let time = status.flatMap { $0.believed > 0 ? Moment.text($0.believed) : nil }
-                print(name.padded(20), (time ?? "-").padded(22), state(of: status))
+                table.add(name, time ?? "-", state(of: status))
             }
+            print(table)
         }
         if confirms, nodes.allSatisfy({ $0.status == nil }) { throw CommandError("no node has confirmed the time") }
     }

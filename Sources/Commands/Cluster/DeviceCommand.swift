@@ -1,5 +1,6 @@
 package import ArgumentParser
 import ClusterMap
+import Encoding
 import Ring
 import StorageWire
 
@@ -70,15 +71,15 @@ package struct DeviceCommand: ParsableCommand {
                 ])
                 return print(value.text)
             }
-            print(
-                "ID     DEVICE                     WEIGHT  STATE     CLASS  PARTITIONS "
-                    + "(\(RingNames.first(parts.all.count).joined(separator: ", ")))")
+            let rings = RingNames.first(parts.all.count).joined(separator: ", ")
+            var table = TextTable("ID", "DEVICE", "WEIGHT", "STATE", "CLASS", "PARTITIONS (\(rings))")
             for device in map.devices {
                 let name = "\(map.node(device.node)?.name ?? "")/\(device.name)"
-                print(
-                    "\(device.id)".padded(6), name.padded(26), "\(device.weight)".padded(7),
-                    device.state.rawValue.padded(9), (device.deviceClass?.rawValue ?? "-").padded(6), held(device.id).map(String.init).joined(separator: ", "))
+                table.add(
+                    "\(device.id)", name, "\(device.weight)", device.state.rawValue,
+                    device.deviceClass?.rawValue ?? "-", held(device.id).map(String.init).joined(separator: ", "))
             }
+            print(table)
         }
     }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Encoding
 import Glibc
 import NIOCore
 import Ring
@@ -158,13 +159,14 @@ struct EncryptionReport {
     func show() {
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         print("Links between the nodes are \(links) (map version \(map.version))\n")
-        print("NODE                 MAP    IN THE CLEAR")
+        var table = TextTable("NODE", "MAP", "IN THE CLEAR")
         for node in map.nodes {
             let version = versions[node.id]
-            print(
-                node.name.padded(20), (version.map { "\($0)" } ?? "-").padded(6),
+            table.add(
+                node.name, version.map { "\($0)" } ?? "-",
                 version == nil ? "unreachable" : inTheClear[node.id] == nil ? "refused" : "taken")
         }
+        print(table)
     }
 }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import AuditLog
 package import ClusterMap
 import Diagnostics
+import Encoding
 import JSON
 import Monitoring
 import Ring
@@ -40,13 +41,13 @@ struct NodeCommand: ParsableCommand {
                 ])
                 return print(value.text)
             }
-            print("NAME                 ROLE     ADDRESS                API    REGION  ZONE  DEVICES  STATE")
+            var table = TextTable("NAME", "ROLE", "ADDRESS", "API", "REGION", "ZONE", "DEVICES", "STATE")
             for node in map.nodes {
-                print(
-                    node.name.padded(20), node.role.rawValue.padded(8), "\(node.host):\(node.storagePort)".padded(22),
-                    "\(node.apiPort)".padded(6), "\(node.region)".padded(7), "\(node.zone)".padded(5),
-                    "\(map.devices(of: node.id).count)".padded(8), node.stateText)
+                table.add(
+                    node.name, node.role.rawValue, "\(node.host):\(node.storagePort)", "\(node.apiPort)",
+                    "\(node.region)", "\(node.zone)", "\(map.devices(of: node.id).count)", node.stateText)
             }
+            print(table)
         }
     }
 

@@ -1,4 +1,5 @@
 package import ClusterMap
+import Encoding
 package import Ring
 package import StorageWire
 
@@ -83,21 +84,19 @@ package struct RebalanceReport {
     }
 
     func show() {
-        print(
-            "DEVICE               STATE      PARTITIONS  BEHIND  OBJECTS  SIZE       TABLES  RATE    LEFT     SETTLED")
+        var table = TextTable(
+            "DEVICE", "STATE", "PARTITIONS", "BEHIND", "OBJECTS", "SIZE", "TABLES", "RATE", "LEFT", "SETTLED")
         for device in devices {
             let status = device.settling.status
             func figure(_ value: (DeviceStatus) -> Int64) -> String { status.map { "\(value($0))" } ?? "-" }
-            print(
-                "\(device.settling.node.name)/\(device.settling.device.name)".padded(20),
-                (status == nil ? "unknown" : device.settling.device.state.rawValue).padded(10),
-                "\(device.settling.partitions)".padded(11), figure(\.behindPartitions).padded(7),
-                figure(\.misplacedObjects).padded(8),
-                (status.map { Terminal.size($0.misplacedBytes) } ?? "-").padded(10),
-                figure(\.misplacedTables).padded(7), "\(device.rate)/s".padded(7),
-                (device.secondsLeft.map(Terminal.duration) ?? "-").padded(8),
-                device.settling.isSettled ? "yes" : "no")
+            table.add(
+                "\(device.settling.node.name)/\(device.settling.device.name)",
+                status == nil ? "unknown" : device.settling.device.state.rawValue, "\(device.settling.partitions)",
+                figure(\.behindPartitions), figure(\.misplacedObjects),
+                status.map { Terminal.size($0.misplacedBytes) } ?? "-", figure(\.misplacedTables), "\(device.rate)/s",
+                device.secondsLeft.map(Terminal.duration) ?? "-", device.settling.isSettled ? "yes" : "no")
         }
+        print(table)
         for obstacle in settling.obstacles.prefix(Self.shownObstacles) { print("  \(obstacle)") }
         if settling.obstacles.count > Self.shownObstacles {
             print("  and \(settling.obstacles.count - Self.shownObstacles) more")

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import Diagnostics
+import Encoding
 import JSON
 import Monitoring
 import Ring
@@ -71,29 +72,28 @@ private struct StatusReport {
     ) {
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         report.add("Cluster map version \(map.version), links between nodes \(links)\n")
-        report.add("NODE                 ROLE     ADDRESS                STATE       MAP    CLOCK            PROGRAM")
+        var table = TextTable("NODE", "ROLE", "ADDRESS", "STATE", "MAP", "CLOCK", "PROGRAM")
         for view in nodes {
             let node = view.node
-            report.add(
-                node.name.padded(20), node.role.rawValue.padded(8),
-                Quoting.authority(node.host, node.storagePort).padded(22),
-                (view.standing == nil ? "unreachable" : node.stateText).padded(11),
-                (view.standing.map { "\($0.version)" } ?? "-").padded(6),
-                (view.standing == nil ? "-" : "\(view.offset) s").padded(16), view.programText)
+            table.add(
+                node.name, node.role.rawValue, Quoting.authority(node.host, node.storagePort),
+                view.standing == nil ? "unreachable" : node.stateText, view.standing.map { "\($0.version)" } ?? "-",
+                view.standing == nil ? "-" : "\(view.offset) s", view.programText)
         }
-        report.add(
-            "\nDEVICE               STATE      FREE       TOTAL      OBJECTS    ROWS       QUEUE  PENDING  QUARANTINED  BEHIND  MISPLACED"
-        )
+        report.add("\(table)\n")
+        table = TextTable(
+            "DEVICE", "STATE", "FREE", "TOTAL", "OBJECTS", "ROWS", "QUEUE", "PENDING", "QUARANTINED", "BEHIND",
+            "MISPLACED")
         for view in nodes {
             for device in view.status?.devices ?? [] {
-                report.add(
-                    "\(view.node.name)/\(device.name)".padded(20), device.state.padded(10),
-                    Terminal.size(device.freeBytes).padded(10), Terminal.size(device.totalBytes).padded(10),
-                    "\(device.objects)".padded(10), "\(device.rows)".padded(10), "\(device.queueDepth)".padded(6),
-                    "\(device.pendingUpdates)".padded(8), "\(device.quarantined)".padded(12),
-                    "\(device.behindPartitions)".padded(7), "\(device.misplacedObjects)")
+                table.add(
+                    "\(view.node.name)/\(device.name)", device.state, Terminal.size(device.freeBytes),
+                    Terminal.size(device.totalBytes), "\(device.objects)", "\(device.rows)", "\(device.queueDepth)",
+                    "\(device.pendingUpdates)", "\(device.quarantined)", "\(device.behindPartitions)",
+                    "\(device.misplacedObjects)")
             }
         }
+        report.add(table.description)
         report.add("\n" + capacity.text)
         let saved = nodes.flatMap(\.savedBytes.values).reduce(0, +)
         if saved > 0 || map.policies.contains(where: { $0.compression != nil }) {

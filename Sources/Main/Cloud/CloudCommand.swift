@@ -4,6 +4,7 @@ import BlockStorage
 import CloudBackups
 import ClusterMap
 import ControlNode
+import Encoding
 import Glibc
 import JSON
 import Launch
@@ -57,12 +58,11 @@ struct CloudCommand: ParsableCommand {
             guard !found.isEmpty else {
                 return print("There is no backup yet. `ringfort cloud backup create` takes one.")
             }
-            print("NAME".padded(33) + "TIME".padded(22) + "SIZE")
+            var table = TextTable("NAME", "TIME", "SIZE")
             for (name, bytes) in found {
-                print(
-                    "\(name)".padded(33) + Moment.text(name.time).padded(22)
-                        + (bytes.map(Terminal.size) ?? "unreadable"))
+                table.add("\(name)", Moment.text(name.time), bytes.map(Terminal.size) ?? "unreadable")
             }
+            print(table)
         }
 
         private func list(at name: String) throws {
@@ -77,11 +77,12 @@ struct CloudCommand: ParsableCommand {
             }
             guard !entries.isEmpty else { return print("The target has no backup of a cloud's database.") }
             let own = try ClusterDirectory(options.data).open().clusterID
-            print("NAME".padded(33) + "TIME".padded(22) + "CLOUD")
+            var table = TextTable("NAME", "TIME", "CLOUD")
             for entry in entries {
                 let cloud = "\(entry.cloud.prefix(8))\(entry.cloud == own ? " (this one)" : "")"
-                print("\(entry.name)".padded(33) + Moment.text(entry.name.time).padded(22) + cloud)
+                table.add("\(entry.name)", Moment.text(entry.name.time), cloud)
             }
+            print(table)
         }
     }
 
@@ -212,10 +213,7 @@ struct CloudCommand: ParsableCommand {
 
         private static func list(_ heading: String, _ resources: [(kind: String, id: String, name: String)]) {
             if !resources.isEmpty { print("\n\(heading)") }
-            let kindWidth = resources.reduce(19) { max($0, $1.kind.count + 2) }
-            let idWidth = resources.reduce(38) { max($0, $1.id.count + 2) }
-            for (kind, id, name) in resources {
-                let line = kind.padded(kindWidth) + id.padded(idWidth) + name
+            for line in TextTable(rows: resources.map { [$0.kind, $0.id, $0.name] }).lines {
                 let printable = line.unicodeScalars.filter { $0.properties.generalCategory != .control }
                 print("  " + String(String.UnicodeScalarView(printable)))
             }

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterMap
 import ControlNode
 import Diagnostics
+import Encoding
 import Glibc
 import JSON
 import PlatformKit
@@ -206,11 +207,7 @@ struct ControlCommand: ParsableCommand {
                     !report.hasMajority ? "unknown" : member.mayBePromoted ? "yes" : "no",
                 ]
             }
-            let table = [["NODE", "ZONE", "ROLE", "BEHIND", "MAY BE PROMOTED"]] + rows
-            let widths = table[0].indices.map { column in table.map { $0[column].count }.max() ?? 0 }
-            for row in table {
-                Swift.print(zip(row.dropLast(), widths).map { $0.padded($1 + 2) }.joined() + (row.last ?? ""))
-            }
+            Swift.print(TextTable(rows: [["NODE", "ZONE", "ROLE", "BEHIND", "MAY BE PROMOTED"]] + rows))
             if let version = report.postgresql {
                 Swift.print("PostgreSQL: \(version)\(report.isUpgrading ? ", being upgraded" : "")")
             }

@@ -72,9 +72,7 @@ package struct Revocation: Sendable {
         }
         var rows = [["STATE", "KIND", "ID", "USER", "MADE BY", "LAST USED"]]
         rows += ended.map { cells($0, isDryRun ? "to end" : "ended") } + kept.map { cells($0, "kept") }
-        rows = rows.map { $0.map(Self.printable) }
-        let widths = (0..<5).map { column in rows.map { $0[column].count }.max() ?? 0 }
-        return rows.map { row in zip(row, widths).map { $0.padded($1 + 2) }.joined() + row[5] }
+        return TextTable(rows: rows.map { $0.map(Self.printable) }).lines
     }
 
     private static func json(_ record: CredentialRecord) -> JSONValue {

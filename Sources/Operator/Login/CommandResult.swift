@@ -1,3 +1,4 @@
+import Encoding
 package import JSON
 
 /// What a command prints: text for people, or a document for scripts.
@@ -18,12 +19,7 @@ package struct CommandResult {
     /// A table whose first row has the headings, and notes below it.
     package init(_ document: JSONValue, table: [[String]], notes: [String]) {
         self.document = document
-        let widths = table[0].indices.map { column in table.map { $0[column].count }.max() ?? 0 }
-        let rows = table.map { row in
-            zip(row.dropLast(), widths).map { $0 + String(repeating: " ", count: $1 - $0.count + 2) }.joined()
-                + row[row.count - 1]
-        }
-        lines = rows + notes
+        lines = TextTable(rows: table).lines + notes
     }
 
     package func text(asJSON: Bool) -> String {

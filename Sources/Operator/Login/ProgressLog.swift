@@ -1,18 +1,16 @@
+import Daemon
 import Glibc
 
 /// Tells the user on standard error what a command is doing.
 package final class ProgressLog {
-    private let isTerminal = isatty(STDERR_FILENO) == 1
-    private var lastShown: ContinuousClock.Instant?
-
-    private static let eraseLine = "\r\u{1B}[K"
+    private let status = StatusLine(startsAtOnce: true)
 
     package init() {}
 
     /// Prints a line that stays.
     package func step(_ message: String) {
         clear()
-        put(message.printable + "\n")
+        status.say(message.printable)
     }
 
     /// Shows how far a transfer is: in place on a terminal, and otherwise as a line every ten seconds.
@@ -27,19 +25,10 @@ package final class ProgressLog {
     package func progress(percent: Int) { show("  \(percent)%") }
 
     /// Shows a line of progress, which the next one replaces on a terminal. The caller makes it `printable`.
-    package func show(_ line: String) {
-        if let lastShown, ContinuousClock.now - lastShown < (isTerminal ? .milliseconds(500) : .seconds(10)) { return }
-        lastShown = .now
-        put(isTerminal ? Self.eraseLine + line : line + "\n")
-    }
+    package func show(_ line: String) { status.show { line } }
 
     /// Removes a transfer's line from the terminal.
-    package func clear() {
-        if isTerminal, lastShown != nil { put(Self.eraseLine) }
-        lastShown = nil
-    }
-
-    private func put(_ text: String) { _ = write(STDERR_FILENO, text, text.utf8.count) }
+    package func clear() { status.restart() }
 }
 
 /// Calls `check` until it returns a value, with pauses that grow from a tenth of a second to one second.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandKit
+import Encoding
 import JSON
 import Launch
 import PlatformKit
@@ -44,15 +45,13 @@ struct ImageCommand: ParsableCommand {
         func run() throws {
             let catalog = CatalogClient(try cloud.signIn())
             guard !cloud.json else { return print(try catalog.document().text) }
-            func row(_ name: String, _ title: String, _ user: String, _ status: String) {
-                print([name.padded(14), title.padded(19), user.padded(11), status].joined(separator: " ").printable)
-            }
             let entries = try catalog.entries()
-            row("NAME", "SYSTEM", "USER", "STATUS")
+            var table = TextTable("NAME", "SYSTEM", "USER", "STATUS")
             for entry in entries {
                 let status = entry.status.rawValue.replacing("_", with: " ")
-                row(entry.name, entry.title, entry.osAdminUser, entry.error.map { "\(status): \($0)" } ?? status)
+                table.add(entry.name, entry.title, entry.osAdminUser, entry.error.map { "\(status): \($0)" } ?? status)
             }
+            for line in table.lines { print(line.printable) }
         }
     }
 

@@ -84,11 +84,7 @@ struct AuditCommand: ParsableCommand {
                 if let person = record["operator"]?.string { row[1] = "\(person) as \(row[1])" }
                 return row + [extras.compactMap { $0 }.joined(separator: " ")]
             }
-            let table = [Self.columns.map { $0.uppercased() }] + rows
-            let widths = Self.columns.indices.dropLast().map { column in table.map { $0[column].count }.max() ?? 0 }
-            for row in table {
-                print((zip(row, widths).map { $0.padded($1 + 2) }.joined() + row[widths.count]).printable)
-            }
+            for line in TextTable(rows: [Self.columns.map { $0.uppercased() }] + rows).lines { print(line.printable) }
         }
     }
 

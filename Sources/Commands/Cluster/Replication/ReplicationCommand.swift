@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Diagnostics
+import Encoding
 import Glibc
 import Proxy
 import Ring
@@ -25,7 +26,7 @@ struct ReplicationCommand: ParsableCommand {
             guard !options.json else {
                 return print(JSONValue.object([JSONMember("destinations", .array(reports.map(Self.json)))]).text)
             }
-            print("BUCKET".padded(32), "DESTINATION".padded(32), "BACKLOG".padded(8), "LAG".padded(8), "STATE")
+            var table = TextTable("BUCKET", "DESTINATION", "BACKLOG", "LAG", "STATE")
             for report in reports {
                 let activity = report.isScanning ? "scanning the bucket" : report.backlog > 0 ? "sending" : nil
                 let states = [
@@ -33,11 +34,11 @@ struct ReplicationCommand: ParsableCommand {
                     report.failed > 0 ? "\(report.failedText) key(s) failed, such as \(report.failedExample)" : nil,
                 ].compactMap { $0 }
                 let warning = report.lacksKey ? "; has replicas of SSE-KMS objects without SSE-KMS" : ""
-                print(
-                    report.bucket.padded(32), report.destination.padded(32), report.backlogText.padded(8),
-                    Terminal.duration(report.lagSeconds).padded(8),
+                table.add(
+                    report.bucket, report.destination, report.backlogText, Terminal.duration(report.lagSeconds),
                     (states.isEmpty ? "up to date" : states.joined(separator: "; ")) + warning)
             }
+            print(table)
         }
 
         private static func json(_ report: ReplicationReport) -> JSONValue {

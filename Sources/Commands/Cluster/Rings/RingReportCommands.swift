@@ -1,4 +1,5 @@
 import ArgumentParser
+import Encoding
 import Glibc
 import Ring
 
@@ -44,7 +45,7 @@ struct RingShowCommand: ParsableCommand {
                 device.meta,
             ])
         }
-        printColumns(table)
+        print(TextTable(rows: table))
     }
 
     private func settings(_ builder: RingBuilder) -> [(String, JSONValue)] {
@@ -55,19 +56,6 @@ struct RingShowCommand: ParsableCommand {
             ("balance", .number(builder.balance)), ("changed", .bool(builder.hasChanges)),
             ("seconds_until_movable", .integer(builder.secondsUntilMovable(now: time(nil)))),
         ]
-    }
-}
-
-/// Prints rows so that their columns line up.
-private func printColumns(_ rows: [[String]]) {
-    let widths = rows[0].indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-    for row in rows {
-        var line = ""
-        for (cell, width) in zip(row, widths) {
-            line += cell + String(repeating: " ", count: width - cell.count + 2)
-        }
-        while line.last == " " { line.removeLast() }
-        print(line)
     }
 }
 
@@ -115,7 +103,7 @@ struct RingDispersionCommand: ParsableCommand {
         rows += tiers.map { tier in
             [name(tier, builder), "\(tier.atRisk)", "\(tier.mostReplicas)"] + tier.partitions.map(String.init)
         }
-        printColumns(rows)
+        print(TextTable(rows: rows))
     }
 
     private func name(_ tier: TierDispersion, _ builder: RingBuilder) -> String {

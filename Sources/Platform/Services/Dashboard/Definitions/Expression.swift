@@ -113,9 +113,7 @@ struct Expression: Sendable {
         case .or: return value.isEmpty ? .string(argument) : value
         case .words: return .array(value.plain.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
         case .commas:
-            let items = value.plain.split(separator: ",").map { item in
-                String(item.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-            }
+            let items = value.plain.split(separator: ",").map { String($0.trimmed) }
             return .array(items.filter { !$0.isEmpty }.map { .string($0) })
         case .encoded: return .string(RequestTarget.encoded(value.plain).replacing("%2F", with: "/"))
         case .decoded: return .string(RequestTarget.decoded(value.plain[...], plusIsBlank: false))

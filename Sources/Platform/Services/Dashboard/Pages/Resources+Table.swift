@@ -1,3 +1,4 @@
+import Encoding
 import JSON
 import PlatformKit
 
@@ -70,12 +71,7 @@ extension Resources {
     /// RFC 4180. A field that a spreadsheet would take for a formula gets an apostrophe first.
     func csv(search: String?) throws -> WebResponse {
         func line(_ fields: [String]) -> String {
-            fields.map { field in
-                let start = field.utf8.first { $0 != UInt8(ascii: " ") }
-                let isFormula = start.map { "=+-@\t\r\n".utf8.contains($0) } ?? false
-                let escaped = field.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined()
-                return "\"\(isFormula ? "'" : "")\(escaped)\""
-            }.joined(separator: ",") + "\r\n"
+            fields.map(CSV.spreadsheetCell).joined(separator: ",") + "\r\n"
         }
         let (items, next) = try list(search: search, limit: Self.maxExportedRows)
         guard next == nil else { throw Fault(413, "An export has at most 10,000 rows. Narrow it with a search.") }
