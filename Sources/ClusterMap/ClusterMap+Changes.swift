@@ -11,6 +11,8 @@ extension ClusterMap {
     package func applying(_ change: MapChange, id: String, now: Int) throws(MapRefusal) -> ChangedMap {
         if recentChanges.contains(id) { return .unmoved(self) }
         var next = self
+        // Nodes of 1.0 take a map without a level for an older one.
+        next.finishedFormats = formats
         let mustRebalance = try next.make(change, now: now)
         next.version += 1
         next.usedTokens.removeAll { $0.expiry < now - Limit.usedTokenGrace }
@@ -92,15 +94,16 @@ extension ClusterMap {
             try removePolicy(name, now: now)
             return false
         case .setClass(let id, let deviceClass):
-            try formats.requireUpgrade(for: "device classes")
             devices[try indexOfDevice(id)].disk.deviceClass = deviceClass
         case .describeNode(let id, let wireVersion, let classes):
             nodes[try indexOfNode(named: id)].wireVersion = wireVersion
             for index in devices.indices where devices[index].node == id && devices[index].deviceClass == nil {
                 devices[index].disk.deviceClass = classes[devices[index].id]
             }
-            return isUpgraded && hasMixedClasses
-        case .finishUpgrade(let level, let checked): return try finishUpgrade(to: level, checked: checked)
+            return hasMixedClasses
+        case .finishUpgrade(let level, let checked):
+            try finishUpgrade(to: level, checked: checked)
+            return false
         case .setCloudDatabase(let node, let database, let force):
             try setCloudDatabase(database, of: node, force: force)
             return false
@@ -144,7 +147,7 @@ extension ClusterMap {
         guard usedTokens.count < Limit.usedTokens else {
             throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until a day after some have expired")
         }
-        try formats.admit(node)
+        try checkFormats(of: node)
         if nodes.count == 1 { try gather(nodes[0]) }
         var node = node
         node.joinsWith = nil

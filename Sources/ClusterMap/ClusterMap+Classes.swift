@@ -73,7 +73,6 @@ extension ClusterMap {
 
     /// Doubles the partitions of a ring while a device has too few for an even balance. It moves no data.
     func grow(_ builder: inout RingBuilder) {
-        guard isUpgraded else { return }
         let needed = Double(builder.devices.count { $0?.weight ?? 0 > 0 }) * Self.slotsPerDevice
         while builder.partPower < Self.maxPartPower, Double(builder.partitionCount) * builder.replicas < needed {
             builder.doublePartitions()

@@ -18,25 +18,13 @@ package struct ClusterMapError: Error, Equatable, Sendable, CustomStringConverti
 
 extension ClusterMap {
     private static let magic = Array("RFMAP".utf8)
-    /// What programs from before the storage policies read: maps with one policy.
+    /// The older formats only lack members of the newest one.
     private static let firstFormat: UInt8 = 1
-    /// What programs from before the settings read: maps without any.
-    private static let secondFormat: UInt8 = 2
-    /// What programs from before erasure coding read: maps without such a policy.
-    private static let thirdFormat: UInt8 = 3
-    /// What programs from before compression read: maps without such a policy.
-    private static let fourthFormat: UInt8 = 4
-    /// What programs from before device classes read: maps without a policy that has a class or is removed.
-    private static let fifthFormat: UInt8 = 5
     private static let format: UInt8 = 6
 
     /// The map as it travels and lies on disk: `Documentation/formats/cluster-map.md`.
     package func encoded() -> [UInt8] {
-        let oldest = policies.count == 1 ? Self.firstFormat : Self.secondFormat
-        let hasErasureCoding = policies.contains { $0.erasure != nil }
-        let uncompressed = hasErasureCoding ? Self.fourthFormat : storedSettings.isEmpty ? oldest : Self.thirdFormat
-        let classless = policies.contains { $0.compression != nil } ? Self.fifthFormat : uncompressed
-        var bytes = Self.magic + [policies.contains { $0.deviceClass != nil || $0.isRemoved } ? Self.format : classless]
+        var bytes = Self.magic + [Self.format]
         bytes.append(block: metadata.encoded)
         for builder in builders.all { bytes.append(block: BuilderFile.encode(builder)) }
         if let previous {
@@ -49,7 +37,6 @@ extension ClusterMap {
     ///
     /// - Parameter bytes: of `encoded`.
     package func checkSize(_ bytes: Int, isAddition: Bool) throws(MapRefusal) {
-        if bytes > DecidedMap.maximumInline { try formats.requireUpgrade(for: "a cluster map of more than 1 MiB") }
         // Rings and previous rings with two bytes for each replica, which no longer compress after many changes.
         let worst = builders.all.reduce(0) { $0 + Int(Double($1.partitionCount) * (5 * $1.replicas + 2)) + 40 * devices.count }
         let needed = isAddition ? max(bytes, worst + metadata.encoded.count) : bytes

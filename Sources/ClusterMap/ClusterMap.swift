@@ -29,7 +29,7 @@ package struct ClusterMap: Sendable {
     package var listingsAreOnSSDs = false
     /// The replicas that those rings have gained for storage policies.
     var addedListingReplicas = 0
-    /// The release that created the cluster or whose upgrade was last finished; `nil` before 1.0. Ask `formats`.
+    /// The release that created the cluster or whose upgrade was last finished; `nil` in an older map. Ask `formats`.
     package var finishedFormats: FormatLevel?
 
     package init(
@@ -119,9 +119,9 @@ package struct MapNode: Equatable, Sendable {
     /// Set if those services use the PostgreSQL that the cluster runs itself.
     package var controlRole: ControlRole?
     package var isInMaintenance = false
-    /// The newest version of the storage protocol that it speaks; 0 until the cluster may use version 11.
+    /// The newest version of the storage protocol that it speaks; 0 until it has announced one.
     package var wireVersion = 0
-    /// The newest formats that it knows. Only its request to join has this, from 1.0 on.
+    /// The newest formats that it knows. Only its request to join has this.
     package var joinsWith: FormatLevel?
 
     package init(

@@ -21,15 +21,14 @@ extension ClusterMap {
     /// The nodes whose majority decides who has the virtual IP, and which hosts are lost.
     package var cloudVoters: [MapNode] {
         let members = controlMembers
-        return members.count == ControlRole.maxMembers && isUpgraded
-            ? members : nodes.filter { $0.cloudDatabase != nil }
+        return members.count == ControlRole.maxMembers ? members : nodes.filter { $0.cloudDatabase != nil }
     }
 
     /// The voters, and two further nodes if there are that many, so that a host can tell the loss of two control nodes
     /// from being cut off itself.
     package var cloudObservers: [MapNode] {
         let (voters, further) = (cloudVoters, controlCandidates.prefix(2))
-        return voters == controlMembers && isUpgraded && further.count == 2 ? voters + further : voters
+        return voters == controlMembers && further.count == 2 ? voters + further : voters
     }
 
     /// The clients in the order in which they take a free place: first those in a zone without a member.
@@ -53,7 +52,6 @@ extension ClusterMap {
     package static func zoneCount(_ nodes: [MapNode]) -> Int { Set(nodes.map { [$0.region, $0.zone] }).count }
 
     mutating func moveControlRole(from: String, to: String) throws(MapRefusal) {
-        try formats.requireUpgrade(for: "moving a control node's role")
         let members = controlMembers
         guard let old = nodes.firstIndex(where: { $0.id == from && $0.controlRole == .member }),
             members.count == ControlRole.maxMembers

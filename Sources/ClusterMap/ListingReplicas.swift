@@ -22,7 +22,7 @@ package struct ListingReplicas {
 
     /// The number that the listings are on their way to.
     package var planned: Int {
-        guard map.formats >= .release1, hasRegularRings else { return count }
+        guard hasRegularRings else { return count }
         let original = Int(self.original)
         let targets = map.policies.compactMap(\.targetReplicas)
         let wanted = min((map.policies.indices.map(replicas(ofPolicy:)) + targets).max() ?? 0, Self.maximum)
@@ -56,7 +56,6 @@ package struct ListingReplicas {
         guard hasRegularRings, planned < Self.maximum else {
             return (message, "They cannot get more. After losing several disks, run `ringfort bucket repair --all`.")
         }
-        guard map.formats >= .release1 else { return (message, "Run `ringfort upgrade finish`.") }
         return (message, "Add \(map.listingsAreOnSSDs ? "SSDs" : "devices"), spread evenly over the nodes and zones.")
     }
 
@@ -138,9 +137,7 @@ package struct ListingReplicas {
         let dispensable = map.listingsAreOnSSDs ? map.addedListingReplicas : 0
         let present = Int(max(map.builders.account.replicas, map.builders.container.replicas).rounded(.up))
         let replicas = max(present - dispensable, raisedFloor)
-        guard map.isUpgraded, fast.count >= replicas, all.contains(where: { $0.deviceClass == .hdd }) else {
-            return false
-        }
+        guard fast.count >= replicas, all.contains(where: { $0.deviceClass == .hdd }) else { return false }
         func domains(_ devices: [MapDevice]) -> [Int] {
             let ids = Set(devices.map(\.node))
             let holders = map.nodes.filter { ids.contains($0.id) }

@@ -145,7 +145,6 @@ extension ClusterMap {
     private func checkClass(of policy: MapPolicy, replicas: Double) throws(MapRefusal) {
         guard !policy.isRemoved else { throw MapRefusal("\(policy.name) cannot be removed this way") }
         guard let deviceClass = policy.deviceClass else { return }
-        try formats.requireUpgrade(for: "device classes")
         if let shortage = shortage(of: deviceClass, for: policy, replicas) { throw MapRefusal("\(policy.name) needs \(shortage)") }
     }
 
@@ -154,7 +153,6 @@ extension ClusterMap {
         guard !policies[index].isDefault else {
             throw MapRefusal("\(policies[index].name) is the default: make another one that first")
         }
-        try formats.requireUpgrade(for: "the removal of a policy")
     }
 
     mutating func removePolicy(_ name: String, now: Int) throws(MapRefusal) {

@@ -42,9 +42,6 @@ package struct ReplicaGrowth {
     /// Refuses a target that the policy's ring cannot go to.
     func check(target: Int, ofPolicy index: Int) throws(MapRefusal) {
         let (policy, replicas) = (map.policies[index], map.builders.objects[index].replicas)
-        guard map.formats >= .release1 else {
-            throw MapRefusal("to raise the replicas of a policy, first run `ringfort upgrade finish`")
-        }
         guard policy.erasure == nil else {
             throw MapRefusal("\(policy.name) uses erasure coding, and has no number of replicas")
         }

@@ -34,7 +34,7 @@ extension MapService {
             for index in weighted.indices {
                 weighted[index].weight = map.weight(ofSize: devices[index].disk.size) ?? weight
             }
-            node.wireVersion = map.formats.wireVersion(toAnnounceFor: node)
+            node.wireVersion = Int(WireVersion.spoken.upperBound.rawValue)
             node.joinsWith = .current
             let change = MapChange.addNode(node, devices: node.role.hasDevices ? weighted : [], token: used)
             switch try ask(.changeMap(ByteBuffer(bytes: change.json.encoded)), known.host, known.port) {

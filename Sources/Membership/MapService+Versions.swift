@@ -5,7 +5,7 @@ package import StorageWire
 
 extension MapService {
     /// The formats that this node may write now.
-    package var formats: FormatLevel { map?.formats ?? .original }
+    package var formats: FormatLevel { map?.formats ?? .release1 }
 
     /// Returns the names of the other nodes that are unreachable, or do not support this version of the storage protocol.
     ///

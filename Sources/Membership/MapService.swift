@@ -224,10 +224,9 @@ package final class MapService: Sendable {
         let unrecorded = moves.filter { map.devices.contains(where: $0.applies) }
         if !unrecorded.isEmpty { return .moveDevices(unrecorded) }
         let unknown = Set(map.devices(of: nodeID).filter { $0.deviceClass == nil }.map(\.id))
-        let (found, wire) = (
-            classes().filter { unknown.contains($0.key) }, map.formats.wireVersion(toAnnounceFor: node)
-        )
-        return node.wireVersion == wire && found.isEmpty
+        let (found, wire) = (classes().filter { unknown.contains($0.key) }, Int(WireVersion.spoken.upperBound.rawValue))
+        // Any change records the format level. This one also moves the partitions that device classes concern.
+        return node.wireVersion == wire && found.isEmpty && map.finishedFormats != nil
             ? nil : .describeNode(id: nodeID, wireVersion: wire, classes: found)
     }
 

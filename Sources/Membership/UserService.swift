@@ -165,7 +165,7 @@ package final class UserService: Sendable {
 
     /// Frees removed names in one bucket, if this is the node that does so and all others have the same entries there.
     private func freeNames(inBucket bucket: Int) {
-        guard map.formats >= .release1, let ids = map.map?.nodes.map(\.id), ids.min() == map.nodeID else { return }
+        guard let ids = map.map?.nodes.map(\.id), ids.min() == map.nodeID else { return }
         disk.submit { [self] activity in
             let (known, reports) = state.withLock { ($0.users, $0.reports) }
             let others = ids.filter { $0 != map.nodeID }.map { reports[$0]?.digests ?? [] }
@@ -239,8 +239,7 @@ package final class UserService: Sendable {
     private func askPage(of id: String, after name: [UInt8], page: Int) {
         guard let remote = map.peers[id]?.remote else { return end(id, isReached: false) }
         let users = state.withLock { $0.users }
-        let digests = map.formats >= .release1 ? users.digestsWithHistory : users.digests
-        let query = UserQuery(node: Array(map.nodeID.utf8), digests: digests, after: name)
+        let query = UserQuery(node: Array(map.nodeID.utf8), digests: users.digestsWithHistory, after: name)
         map.ask(remote, .users(query), on: eventLoop, timeout: Self.answerTimeout) { [self] reply in
             guard case .users(let answer) = reply else { return end(id, isReached: false) }
             guard answer.lines.readableBytes > 0 else { return end(id, isReached: true) }

@@ -350,7 +350,5 @@ package struct LifecycleRules: Sendable {
     }
 
     package var hasNoncurrent: Bool { rules.contains { $0.isEnabled && $0.noncurrent != nil } }
-    /// Whether a rule removes noncurrent versions whatever their age.
-    package var keepsVersionsByCountAlone: Bool { rules.contains { $0.noncurrent?.days == 0 } }
     package var hasUploads: Bool { rules.contains { $0.isEnabled && $0.uploads != nil } }
 }

@@ -37,8 +37,6 @@ package struct NotificationRules: Sendable {
             return parts.count == 6 && parts[1].elementsEqual("minio".utf8) ? Array(parts[4]) : nil
         }
 
-        package var hasReads: Bool { events.contains(where: \.isRead) }
-
         /// Whether one thing that happens may be for both.
         fileprivate func overlaps(_ other: Rule) -> Bool {
             let hasCommonStart = prefix.starts(with: other.prefix) || other.prefix.starts(with: prefix)

@@ -17,7 +17,7 @@ extension ClusterRings {
     /// The same in two steps. This one does no I/O.
     package func placements(of devices: Set<UInt16>, after before: ClusterRings?) -> [UInt16: DevicePlacement] {
         let earlier = self.before
-        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces, packs: formats >= .release1)) })
+        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces)) })
         for (space, ring) in allSpaces {
             let all = ring.partitions(of: devices)
             let former = earlier?.ring(of: space)?.grown(to: ring.partPower)
@@ -90,7 +90,6 @@ package struct DevicePlacement: Sendable {
     }
 
     fileprivate let compressed: Set<UInt8>
-    fileprivate let packs: Bool
     fileprivate var spaces: [Space] = []
     /// Those of removed storage policies.
     fileprivate var removedSpaces: Set<PartitionSpace> = []
@@ -113,7 +112,7 @@ package struct DevicePlacement: Sendable {
         log.lostRecords.place(someRingsAreSingle: areSingle.contains(true), allRingsAreSingle: !areSingle.contains(false))
         log.compress(spaces: compressed)
         // Until this succeeds, as it may not on a full disk, such bodies get files.
-        if packs { try? log.allowPackedBodies() }
+        try? log.allowPackedBodies()
     }
 }
 

@@ -30,7 +30,6 @@ struct AccessKeyTermsTests {
         #expect(read.signer(stored)?.secret == secret)
         #expect(ChosenKeys.holder(of: stored, in: read)?.accessKeys.first?.terms == terms)
         #expect(EscapedName.decode(stored) == Array(id.utf8))
-        #expect(users.serialized().starts(with: "ringfort-users 8".utf8))
     }
 
     @Test func aKeyCannotPassForAnotherCredential() throws {

@@ -48,16 +48,14 @@ struct AccessKeyTests {
         #expect(other.signer(pair.id) == nil)
     }
 
-    @Test func earlierProgramsReadAFileWithoutPairs() throws {
+    @Test func aUserHasEightPairsAtMost() throws {
         var users = try file()
-        #expect(users.serialized().starts(with: "ringfort-users 2\n".utf8))
         let pairs = try (0..<8).map { try users.addAccessKey(account: account, name: name, now: 200 + $0) }
-        #expect(users.serialized().starts(with: "ringfort-users 3\n".utf8))
         #expect(throws: UserFile.Failure.tooManyAccessKeys) {
             try users.addAccessKey(account: account, name: name, now: 300)
         }
         for pair in pairs { try users.removeAccessKey(pair.id, account: account, name: name, now: 400) }
-        #expect(users.serialized().starts(with: "ringfort-users 2\n".utf8))
+        #expect(try users.user(account, name).accessKeys.isEmpty)
     }
 
     @Test func whatIsNoPairIsRefused() {

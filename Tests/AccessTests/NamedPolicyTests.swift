@@ -23,7 +23,6 @@ import Testing
         try users.setPolicy(policy("b"), account: account, name: name, now: 300)
         try users.setPolicy(policy("a", "{\n}"), account: account, name: name, now: 400)
         let text = users.serialized()
-        #expect(text.starts(with: "ringfort-users 3\n".utf8))
         #expect(!String(decoding: text, as: UTF8.self).contains("policy"))
         var read = try UserFile(parsing: text, clusterKey: clusterKey)
         #expect(try read.user(account, name).policies == [policy("a", "{\n}"), policy("b")])
@@ -33,7 +32,6 @@ import Testing
         #expect(throws: UserFile.Failure.noSuchPolicy) {
             try read.removePolicy(Array("a".utf8), account: account, name: name, now: 500)
         }
-        #expect(read.serialized().starts(with: "ringfort-users 2\n".utf8))
     }
 
     @Test func namesAndSizesHaveLimits() throws {

@@ -46,27 +46,10 @@ import Testing
         try users.setPolicy(NamedPolicy(name: [65], document: Array(text.utf8)), account: account, name: ann, now: 200)
     }
 
-    @Test(arguments: ["policy", "inline", "project", "attachment"])
-    func whatOlderNodesCannotReadIsHeldBack(_ feature: String) throws {
-        func use(_ users: inout UserFile) throws(UserFile.Failure) {
-            switch feature {
-            case "policy": try addPolicy(to: &users)
-            case "inline": try setInline(String(repeating: "x", count: 2049), in: &users)
-            case "project": try users.change(account, ann, now: 200) { $0.isOfProject = true }
-            default: try users.change(account, ann, now: 200) { $0.attachedCustom = [shared] }
-            }
-        }
+    @Test func aLongPolicyLosesItsWhiteSpace() throws {
         var users = try file()
-        #expect(throws: UserFile.Failure.olderNodes) { try users.keepingFormat(use) }
-        #expect(users.serialized().starts(with: "ringfort-users 7\n".utf8))
-    }
-
-    @Test func whiteSpaceNeedsNoNewerFormat() throws {
-        var users = try file()
-        try users.keepingFormat { users throws(UserFile.Failure) in
-            try setInline(String(repeating: "x ", count: 2048), in: &users)
-        }
-        #expect(users.serialized().starts(with: "ringfort-users 3\n".utf8))
+        try setInline(String(repeating: "x ", count: 2048), in: &users)
+        #expect(try users.user(account, ann).policies.map(\.document.count) == [2048])
     }
 
     /// Adds users to a project until one is refused, and returns their number.

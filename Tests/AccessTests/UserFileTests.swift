@@ -20,7 +20,7 @@ import Testing
     @Test func survivesItsText() throws {
         let users = try file()
         let text = users.serialized()
-        #expect(text.starts(with: Array("ringfort-users 2\n".utf8)))
+        #expect(text.starts(with: Array("ringfort-users 8\n".utf8)))
         #expect(!String(decoding: text, as: UTF8.self).contains("testing"))
         #expect(try UserFile(parsing: text, clusterKey: clusterKey).list == users.list)
         // What is sealed once stays as it is.
@@ -82,7 +82,7 @@ import Testing
         #expect(users.list.map(\.key) == [Array("testing".utf8)])
         #expect(users.list.map(\.changed) == [170_000_000_012_345])
         #expect(users[Array("test:gone".utf8)] == nil)
-        #expect(users.serialized() == Array(golden.utf8))
+        #expect(users.serialized() == Array(golden.replacing("users 2", with: "users 8").utf8))
     }
 
     @Test func authenticates() throws {

@@ -15,7 +15,7 @@ import Testing
         let made = template.withUnsafeMutableBufferPointer { mkdtemp($0.baseAddress!).map { String(cString: $0) } }
         let path = try #require(made)
         directory = path
-        store = UserStore(path: path + "/users", clusterKey: ClusterKey(secret: [1])) { true }
+        store = UserStore(path: path + "/users", clusterKey: ClusterKey(secret: [1]))
     }
 
     deinit {
@@ -119,13 +119,14 @@ import Testing
         #expect(try store.load(knowing: reader).list.first?.policies.first?.document.count == 10_029)
     }
 
-    @Test func theFormatChangesOnlyWhenItMay() throws {
-        let unfinished = UserStore(path: store.path, clusterKey: key)
-        try add(0..<1, to: unfinished)
-        try add(1..<2, to: unfinished)
-        #expect(try contents().starts(with: "ringfort-users 2\na:u0 ".utf8))
-        try add(2..<3, to: store)
+    @Test func aChangeConvertsAnOlderFile() throws {
+        var users = UserFile(clusterKey: key)
+        try users.add(account: account, name: name(0), key: [65], roles: [], now: 1)
+        let file = try #require(fopen(store.path, "w"))
+        fputs(String(decoding: users.serialized(), as: UTF8.self).replacing("users 8", with: "users 2"), file)
+        fclose(file)
+        try add(1..<2, to: store)
         #expect(try contents().starts(with: "ringfort-users 8\nlog ".utf8))
-        #expect(try unfinished.load().list.count == 3)
+        #expect(try store.load().list.count == 2)
     }
 }

@@ -13,7 +13,6 @@ import Testing
         try users.change(account, PrincipalKind.provider.name(name), now: 200) { entry throws(UserFile.Failure) in
             entry.provider = provider
         }
-        #expect(users.serialized().starts(with: "ringfort-users 6\n".utf8))
         let read = try UserFile(parsing: users.serialized(), clusterKey: clusterKey)
         let entry = try #require(read.provider(named: "login.example:8443/a", of: account))
         #expect(entry.provider == provider && read.list.isEmpty && read.signer(entry.qualifiedName) == nil)

@@ -58,15 +58,13 @@ struct AlertReceiverTests {
         #expect(sent.count == 40 && Set(sent).count == 40)
     }
 
-    @Test func onlyTheNewOptionsWaitForTheFinishOfAnUpgrade() throws {
+    @Test func aChannelOfAnEarlierReleaseIsRead() throws {
         let old =
             #"{"id":"1","name":"a","url":"smtp://m","secret":null,"mail":{"sender":"a@b","recipients":["c@d"],"#
             + #""user":null,"is_plaintext":true}}"#
         let json = try JSONValue(parsing: Array(old.utf8))
-        #expect(try !ValueDecoder.decode(AlertChannel.self, from: json, named: "channel").needsRelease1)
-        let url = "https://discord.com/api/webhooks/1/k"
-        #expect(try !AlertChannel(name: "a", url: url, secret: nil, mail: nil).needsRelease1)
-        #expect(try AlertChannel(name: "a", url: url, secret: nil, mail: nil, format: .json).needsRelease1)
+        let channel = try ValueDecoder.decode(AlertChannel.self, from: json, named: "channel")
+        #expect(channel.format == nil && channel.mail?.helo == nil && channel.mail?.recipients == ["c@d"])
     }
 
     @Test func theGreetingIsFullyQualified() throws {

@@ -8,7 +8,7 @@ import Testing
 
 
 struct UpgradeStatusTests {
-    private let nodes = [("new", "\(FormatLevel.current).1"), ("old", "0.11.0"), ("down", "")].map { name, version in
+    private let nodes = [("new", "\(FormatLevel.current).1"), ("old", "1.0.0"), ("down", "")].map { name, version in
         var view = NodeView(
             node: MapNode(id: name, name: name, host: name, storagePort: 1, apiPort: 2, role: .all, region: 1, zone: 1))
         guard !version.isEmpty else { return view }
@@ -18,10 +18,10 @@ struct UpgradeStatusTests {
     }
 
     @Test func olderAndUnreachableNodesHoldTheFinishBack() {
-        let status = UpgradeStatus(formats: .protocol11, nodes: nodes)
-        #expect(status.obstacles == ["old runs 0.11.0", "down is unreachable"])
+        let status = UpgradeStatus(formats: .release1, nodes: nodes)
+        #expect(status.obstacles == ["old runs 1.0.0", "down is unreachable"])
         #expect(status.findings(finish: "").map { "\($0.check) \($0.isProblem)" } == ["upgrade-unfinished false"])
-        #expect(status.findings(finish: "").first?.message.hasSuffix("formats of 0.11 (protocol 11).") == true)
+        #expect(status.findings(finish: "").first?.message.hasSuffix("formats of 1.0.") == true)
     }
 
     @Test func anOlderNodeIsAProblemAfterTheFinish() {

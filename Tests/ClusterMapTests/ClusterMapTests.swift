@@ -117,6 +117,13 @@ struct ClusterMapTests {
         #expect(try !ClusterMap(decoding: bytes).encryptsLinks)
     }
 
+    @Test(arguments: UInt8(1)...5) func olderFormatsAreRead(format: UInt8) throws {
+        let map = try Self.pair()
+        var bytes = map.encoded()
+        bytes[5] = format
+        #expect(try ClusterMap(decoding: bytes).encoded() == map.encoded())
+    }
+
     @Test func damagedMapsAreRefused() throws {
         let bytes = try Self.pair().encoded()
         for cut in stride(from: 0, to: bytes.count, by: 97) {
@@ -165,12 +172,13 @@ struct ClusterMapTests {
         let both = try pair.applying(change, id: "y", now: 1_000_002)
         #expect(both.moved.objects[0] > 0)
         #expect(both.resting.objects[0] > 0)
-        let (old, new) = (lone.rings.objects[0], both.map.rings.objects[0])
+        let new = both.map.rings.objects[0]
+        let old = lone.rings.objects[0].grown(to: new.partPower)
         for partition in 0..<old.partitionCount {
             #expect(Set(old.primaries(of: partition)).intersection(new.primaries(of: partition)).count >= 2)
         }
         // Where all data was before either of them.
-        let previous = try #require(both.map.previous).objects[0]
+        let previous = try #require(both.map.previous).objects[0].grown(to: new.partPower)
         for partition in 0..<old.partitionCount {
             #expect(previous.primaries(of: partition).map { $0 } == old.primaries(of: partition).map { $0 })
         }
@@ -286,10 +294,8 @@ struct ClusterMapTests {
         let changed = try map.applying(.changeSettings(["b": "2", "a": "é\"", "c": ""]), id: "1", now: 1_000_002)
         #expect(changed.map.settings == ["b": "2", "a": "é\""] && changed.moved.all == [0, 0, 0])
         #expect(try ClusterMap(decoding: changed.map.encoded()).settings == changed.map.settings)
-        // Programs that would lose them refuse the map; one without settings they can read.
-        #expect(changed.map.encoded()[5] == 3)
         let unset = try changed.map.applying(.changeSettings(["a": "", "b": ""]), id: "2", now: 1_000_003).map
-        #expect(unset.settings.isEmpty && unset.encoded()[5] == 1)
+        #expect(unset.settings.isEmpty)
         let long = String(repeating: "x", count: 1 << 16)
         #expect(throws: MapRefusal.self) {
             try map.applying(.changeSettings(["a": long]), id: "1", now: 1_000_002)

@@ -33,7 +33,6 @@ struct ControlRoleTests {
 
     @Test mutating func rolesMoveToMoreZones() throws {
         for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
-        for id in Self.ids { try apply(.describeNode(id: id, wireVersion: 11, classes: [:])) }
         for (index, zone) in [1, 1, 3, 2].enumerated() { map.nodes[index].zone = zone }
         #expect(map.spreadingMoves.map { [$0.from.name, $0.to.name] } == [["n2", "n3"], ["n1", "n3"]])
         try apply(.moveControlRole(from: Self.ids[1], to: Self.ids[2]))

@@ -64,7 +64,7 @@ struct ErasurePolicyTests {
         var map = try cluster([], "2+1")
         for disk in disks(2) { try change(&map, .addDevice(node: "a", disk)) }
         for _ in 0..<3 { try change(&map, .rebalance(settled: true)) }
-        #expect(map.builders.objects[1].partsByDevice == Array(repeating: 64, count: 6))
+        #expect(map.builders.objects[1].partsByDevice == Array(repeating: 128, count: 6))
     }
 
     @Test func aDrainIsJudgedByWhereItEnds() throws {
@@ -100,9 +100,8 @@ struct ErasurePolicyTests {
         #expect(Set(map.rings.objects[1].primaries(of: 0)) == Set(map.devices.map(\.id)))
     }
 
-    @Test func olderProgramsRefuseTheMap() throws {
+    @Test func theMapKeepsTheCode() throws {
         let map = try cluster([3], "2+2")
-        #expect(map.encoded()[5] == 4)
         #expect(try ClusterMap(decoding: map.encoded()).policies[1].erasure?.replicas == 3)
     }
 }

@@ -5,24 +5,22 @@ import Testing
 @testable import ClusterMap
 
 struct LargeMapTests {
-    private static func node(_ number: Int, wire: Int = 11) -> MapNode {
+    private static func node(_ number: Int) -> MapNode {
         let id = String(repeating: "0", count: 32 - "\(number)".count) + "\(number)"
-        var node = MapNode(
+        return MapNode(
             id: id, name: "n\(number)", host: "10.0.0.\(number)", storagePort: 1, apiPort: 2, role: .all, region: 1,
             zone: number)
-        node.wireVersion = wire
-        return node
     }
 
     /// Nodes with two devices each, the first of them `fast` if that is given.
-    private static func map(nodes: Int, wire: Int = 11, fast: Int = 0) throws -> ClusterMap {
+    private static func map(nodes: Int, fast: Int = 0) throws -> ClusterMap {
         var builder = try RingBuilder(partPower: 6, replicas: 3, minPartHours: 1)
         for name in ["a", "b", "c"] {
             try builder.add(RingDevice(zone: 1, ip: "10.0.0.1", port: 1, device: name, weight: 100))
         }
         try builder.rebalance(now: 1)
         var map = try ClusterMap.first(
-            clusterID: "c", node: node(1, wire: wire),
+            clusterID: "c", node: node(1),
             builders: PerRing(account: builder, container: builder, objects: [builder]))
         for number in 2...nodes {
             var devices = ["a", "b"].map { NewDevice(name: $0, path: "/\($0)", weight: 100) }
@@ -31,7 +29,7 @@ struct LargeMapTests {
                     deviceClass: index == 0 && number <= fast + 1 ? .ssd : .hdd, size: 1 << 40)
             }
             let token = UsedToken(id: "\(number)", expiry: 9, node: node(number).id)
-            map = try apply(.addNode(node(number, wire: wire), devices: devices, token: token), to: map)
+            map = try apply(.addNode(node(number), devices: devices, token: token), to: map)
         }
         return map
     }
@@ -42,14 +40,13 @@ struct LargeMapTests {
         return try ClusterMap(decoding: map.encoded())
     }
 
-    @Test func partitionsGrowOnlyWhenEveryNodeCanFollow() throws {
-        #expect(try Self.map(nodes: 5, wire: 0).builders.all.map(\.partPower) == [6, 6, 6])
+    @Test func partitionsGrowWithTheDevices() throws {
         // Eleven devices want 1,100 replicas of partitions.
         #expect(try Self.map(nodes: 5).builders.all.map(\.partPower) == [9, 9, 9])
     }
 
     @Test func doublingMovesNoName() throws {
-        var builder = try Self.map(nodes: 4, wire: 0).builders.container
+        var builder = try Self.map(nodes: 4).builders.container
         let before = builder.ring()
         builder.doublePartitions()
         for number in 0..<UInt64(500) {
@@ -103,8 +100,9 @@ struct LargeMapTests {
         #expect(parts.value == new)
     }
 
-    @Test func aLargeMapWaitsForTheUpgradeOfAllNodes() throws {
-        #expect(throws: MapRefusal.self) { try Self.map(nodes: 2, wire: 0).checkSize(2 << 20, isAddition: false) }
-        try Self.map(nodes: 2).checkSize(2 << 20, isAddition: true)
+    @Test func aMapHasAMaximumSize() throws {
+        let map = try Self.map(nodes: 2)
+        try map.checkSize(2 << 20, isAddition: true)
+        #expect(throws: MapRefusal.self) { try map.checkSize(DecidedMap.maximumValue + 1, isAddition: false) }
     }
 }

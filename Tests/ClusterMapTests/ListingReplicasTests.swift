@@ -13,9 +13,9 @@ struct ListingReplicasTests {
     private func disk(_ number: Int) -> NewDevice { NewDevice(name: "e\(number)", path: "e\(number)", weight: 100) }
 
     /// The node `a` has four devices, and `others` says how many `nn`, `nnn` and so on have.
-    private func cluster(_ others: [Int], formats: FormatLevel? = .current) throws -> ClusterMap {
+    private func cluster(_ others: [Int]) throws -> ClusterMap {
         var map = try ClusterMapTests.lone()
-        map.finishedFormats = formats
+        map.finishedFormats = .current
         for (number, disks) in zip(2..., others) {
             let id = String(repeating: "\(number)", count: 32)
             var node = ClusterMapTests.node(id, String(repeating: "n", count: number))
@@ -90,15 +90,6 @@ struct ListingReplicasTests {
         try change(&map, .addDevice(node: "nn", disk(1)))
         #expect(try settle(&map) == [3, 4, 5])
         #expect(survivesANode(map))
-    }
-
-    @Test func theUpgradeHasToBeFinished() throws {
-        var map = try cluster([2, 2], formats: nil)
-        try addPolicy("4+2", to: &map)
-        #expect(try settle(&map) == [3])
-        #expect(map.listingReplicas.weakness(ofPolicy: 1)?.fix.contains("upgrade finish") == true)
-        try change(&map, .finishUpgrade(.current, checked: map.nodes.map(\.id)))
-        #expect(try settle(&map) == [3, 4, 5])
     }
 
     @Test func aRebalanceUndoesAStepThatRaisesTheQuorum() throws {

@@ -29,15 +29,15 @@ struct PolicyTests {
         #expect(read.encoded() == added.map.encoded())
     }
 
-    @Test("compression raises the map's format only while it is on")
+    @Test("compression is turned on and off")
     func compression() throws {
         var policy = MapPolicy.first
         policy.compression = .lz4
         let map = try ClusterMapTests.lone()
         let on = try map.applying(.changePolicy(name: policy.name, policy), id: "on", now: 1_000_001).map
-        #expect(try on.encoded()[5] == 5 && ClusterMap(decoding: on.encoded()).policies == [policy])
+        #expect(try ClusterMap(decoding: on.encoded()).policies == [policy])
         let off = try on.applying(.changePolicy(name: policy.name, .first), id: "off", now: 1_000_002).map
-        #expect(off.encoded()[5] == 1)
+        #expect(off.policies == [.first])
     }
 
     @Test("devices that come later are in all rings")
@@ -52,14 +52,6 @@ struct PolicyTests {
         #expect(joined.moved.objects.allSatisfy { $0 > 0 })
         #expect(joined.map.previous?.objects.count == 2)
         #expect(joined.map.builders.objects[1].partsByDevice.last ?? 0 > 0)
-    }
-
-    @Test("a map with one policy is as programs from before the policies read it")
-    func oldPrograms() throws {
-        let map = try ClusterMapTests.pair()
-        #expect(map.encoded()[5] == 1)
-        let added = try map.applying(.addPolicy(MapPolicy(name: "gold"), replicas: nil), id: "p", now: 1_000_002)
-        #expect(added.map.encoded()[5] == 2)
     }
 
     @Test("there is one default, which is open for new containers")

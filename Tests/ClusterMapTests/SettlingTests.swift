@@ -22,7 +22,7 @@ struct SettlingTests {
         let settling = Settling(try ClusterMapTests.pair(), statuses: Self.settled)
         #expect(settling.isSettled)
         #expect(settling.devices.map(\.isSettled) == [Bool](repeating: true, count: 5))
-        #expect(settling.devices.map(\.partitions).reduce(0, +) == 3 * 3 * 128)
+        #expect(settling.devices.map(\.partitions).reduce(0, +) == 3 * 3 * 256)
         // The rings before are still kept.
         #expect(!settling.isDone)
     }

@@ -102,7 +102,7 @@ import Testing
         let count = "<NewerNoncurrentVersions>3</NewerNoncurrentVersions>"
         let kept = try rule(count)
         let removed = (2...3).map { kept.removesVersion(item("a"), since: 5, newer: $0, tags: nil, now: 5) }
-        #expect(removed == [false, true] && kept.keepsVersionsByCountAlone)
+        #expect(removed == [false, true])
         #expect(throws: S3Error.self) { try rule("<NoncurrentDays/>" + count) }
         #expect(throws: S3Error.self) { try rule("<NewerNoncurrentVersions>0</NewerNoncurrentVersions>") }
     }

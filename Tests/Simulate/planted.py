@@ -397,8 +397,8 @@ BUGS += [
     (
         "buckets, segments: a lock keeps only the manifest",
         "Proxy/ObjectOperations/LargeObjects/SegmentRetention.swift",
-        "{ loop.cluster.formats >= .release1 }",
-        "{ !PLANTED && loop.cluster.formats >= .release1 }",
+        "StoredType(head.contentType).hasNamedSegments\n",
+        "!PLANTED && StoredType(head.contentType).hasNamedSegments\n",
     ),
     (
         "buckets, settings: a head of over 100 KiB drops its oldest settings",

@@ -183,7 +183,7 @@ package final class Simulation {
                 MapPolicy(name: "first", isDefault: true, erasure: shape.erasure, compression: compression),
                 MapPolicy(name: "eventual", isEventual: true, compression: compression),
             ])
-        rings.formats = shape.upgrades ? .original : .current
+        rings.formats = shape.upgrades ? .release1 : .current
         return rings
     }
 

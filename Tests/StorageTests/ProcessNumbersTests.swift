@@ -29,7 +29,7 @@ struct ProcessNumbersTests {
     private func proxy(_ holder: UInt64, fixed: Int? = nil) -> ProcessNumberClaim {
         let draws = Atomic(0)
         return ProcessNumberClaim(
-            fixed: fixed, holder: holder, formats: .original, nodes: processes.map { LocalNode(handler: $0) },
+            fixed: fixed, holder: holder, formats: .current, nodes: processes.map { LocalNode(handler: $0) },
             logger: Logger(label: "test")
         ) { draws.add(1, ordering: .relaxed).newValue }
     }
@@ -69,7 +69,7 @@ struct ProcessNumbersTests {
             }
             return ProcessFormats.Report(decoding: bytes)
         }
-        let (announcing, announced) = (proxy(1), ProcessFormats(written: .original))
+        let (announcing, announced) = (proxy(1), ProcessFormats(written: .current))
         var bareClaim = ByteBuffer()
         bareClaim.writeMultipleIntegers(UInt16(7), UInt64(2), UInt8(0))
         _ = leases.reply(to: bareClaim, now: eventLoop.now)

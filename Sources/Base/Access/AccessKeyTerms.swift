@@ -1,4 +1,4 @@
-/// What MinIO's admin API stores with an access key. Needs `FormatLevel.release1`.
+/// What MinIO's admin API stores with an access key.
 package struct AccessKeyTerms: Equatable, Sendable {
     /// Of a user's keys that have terms. They do not count among `UserFile.User.maximumAccessKeys`.
     package static let maxKeys = 100

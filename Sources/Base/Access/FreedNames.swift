@@ -84,7 +84,7 @@ struct FreedNames: Sendable {
 extension UserFile {
     /// Frees the names of a bucket that were removed at least an hour ago, and returns whether there were any.
     ///
-    /// Only one node of a cluster may do this, and only at `FormatLevel.release1`.
+    /// Only one node of a cluster may do this.
     /// - Parameter others: the recent digests of every other node. Nothing is freed unless all agree on the bucket,
     ///   because the mark would also remove an entry that this node has not seen.
     @discardableResult

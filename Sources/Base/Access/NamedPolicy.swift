@@ -11,8 +11,8 @@ package struct NamedPolicy: Equatable, Sendable {
     package static let longestName = 128
     /// Bytes of all inline documents of a user, group or role, and of one managed policy. The highest of AWS's limits.
     package static let limit = 10_240
-    /// What the users file holds before version 7.
-    static let earlierLimit = 2048
+    /// Longer documents are stored without their white space.
+    static let verbatimLimit = 2048
     private static let word = Array("policy ".utf8)
 
     package init(name: [UInt8], document: [UInt8]) {
@@ -23,7 +23,7 @@ package struct NamedPolicy: Equatable, Sendable {
     /// Returns a document in UTF-8. As in AWS, white space does not count toward the limit, so a long one loses it.
     package static func storedText(_ document: [UInt8]) -> [UInt8] {
         let text = SavedText.utf8(document)
-        return text.count > earlierLimit ? JSONValue.compacted(text) : text
+        return text.count > verbatimLimit ? JSONValue.compacted(text) : text
     }
 
     /// `policy read-photos eyJWZXJz…`
@@ -116,21 +116,6 @@ extension UserFile.User {
         return Array("RFID".utf8) + AccessKey.letters(of: digest)
     }
 
-    static let plainVersion = 2
-
-    /// The first one of the users file that has everything for the line.
-    var version: Int {
-        if accessKeys.contains(where: { $0.terms != nil }) { return 8 }
-        if kind == .policy || isOfProject || !attachedCustom.isEmpty || inlinePolicyBytes > NamedPolicy.earlierLimit {
-            return 7
-        }
-        if !makers.isEmpty { return 7 }
-        if kind == .provider { return 6 }
-        if accessKeys.contains(where: \.isImported) { return 5 }
-        guard kind == .user, groups.isEmpty, attached.isEmpty else { return 4 }
-        return accessKeys.isEmpty && policies.isEmpty && path == Self.root ? Self.plainVersion : 3
-    }
-
     /// `/`, or names between slashes.
     package static func isPath(_ text: some BidirectionalCollection<UInt8>) -> Bool {
         text.count <= 512 && text.first == UInt8(ascii: "/") && text.last == UInt8(ascii: "/")
@@ -186,7 +171,7 @@ extension UserFile.User {
         } else {
             policies.append(policy)
         }
-        if inlinePolicyBytes > NamedPolicy.earlierLimit {
+        if inlinePolicyBytes > NamedPolicy.verbatimLimit {
             policies = policies.map {
                 NamedPolicy(name: $0.name, document: JSONValue.compacted($0.document))
             }

@@ -26,7 +26,7 @@ extension UserFile {
         return Int(hash ^ hash >> 15) & (bucketCount - 1)
     }
 
-    /// `digests`, and those that buckets had before the latest changes. Releases before 1.0 do not understand these.
+    /// `digests`, and those that buckets had before the latest changes.
     package var digestsWithHistory: [UInt64] { digests + history.digests }
 
     /// What is known here in the buckets whose digests are others, of names behind `after`.

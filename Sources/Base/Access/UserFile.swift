@@ -1,6 +1,6 @@
 /// The v1 users: a small text file that the command line edits and every proxy reads.
 ///
-///     ringfort-users 2
+///     ringfort-users 8
 ///     test:tester .admin 1f0c... 170000000000000 170000000000000 <sealed key>
 ///     test:gone removed 90be... 170000000000000 170000100000000 <sealed nothing>
 ///
@@ -85,8 +85,6 @@ package struct UserFile: Sendable {
         /// These two have the message for the user.
         case limit(String)
         case inUse(String)
-        /// The change needs a format that some nodes cannot read.
-        case olderNodes
         case cryptography(CryptographyError)
 
         package var description: String {
@@ -113,7 +111,6 @@ package struct UserFile: Sendable {
             case .tooManyGroups: "a user is in \(User.maximumGroups) groups at most"
             case .noSuchVersion: "the policy has no such version"
             case .limit(let message), .inUse(let message): message
-            case .olderNodes: "this needs all nodes to run 1.0, and `ringfort upgrade finish`"
             case .cryptography(let error): "\(error)"
             }
         }
@@ -359,7 +356,6 @@ package struct UserFile: Sendable {
     // MARK: Text
 
     static let magic = "ringfort-users "
-    /// The newest one. A file has the oldest that does for what is in it, so that earlier programs can read it.
     static let version = 8
     /// Seconds instead of ticks, and no removed users.
     static let oldestVersion = 1
@@ -377,20 +373,8 @@ package struct UserFile: Sendable {
         return known.flatMap { $0.line.elementsEqual(line) ? $0 : nil }
     }
 
-    /// Makes a change while nodes of 0.11 may exist. Throws if they could not read the result.
-    package mutating func keepingFormat<Result>(
-        _ change: (inout UserFile) throws(Failure) -> Result
-    ) throws(Failure) -> Result {
-        let allowed = max(neededVersion, 6)
-        let result = try change(&self)
-        guard neededVersion <= allowed else { throw .olderNodes }
-        return result
-    }
-
-    private var neededVersion: Int { index.neededVersion }
-
     /// The file's content.
-    package func serialized() -> [UInt8] { UserFileText.write(self, version: neededVersion, before: []) }
+    package func serialized() -> [UInt8] { UserFileText.write(self, before: []) }
 
     /// Names stand in ACLs and URLs: no blanks, controls, colons, commas, slashes or percent signs, no leading period.
     static func isName(_ name: [UInt8]) -> Bool {

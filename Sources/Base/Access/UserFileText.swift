@@ -37,8 +37,8 @@ enum UserFileText {
     }
 
     /// - Parameter header: further lines, before the entries.
-    static func write(_ users: UserFile, version: Int, before header: [UInt8]) -> [UInt8] {
-        var text = Array("\(UserFile.magic)\(version)\n".utf8) + header
+    static func write(_ users: UserFile, before header: [UInt8]) -> [UInt8] {
+        var text = Array("\(UserFile.magic)\(UserFile.version)\n".utf8) + header
         text.reserveCapacity(text.count + users.index.storedBytes)
         users.entries.scan(from: []) { _, entry in
             text += entry.line

@@ -29,8 +29,6 @@ struct UserIndex: Sendable {
     private var topics = ByteTree<[UInt8]>()
     /// The qualified names of sign-outs, each under its token's expiry and itself.
     private var expiries = ByteTree<[UInt8]>()
-    /// How many entries need each version of the file.
-    private var versions: [Int: Int] = [:]
 
     /// What several entries of an account can have in common.
     enum Topic {
@@ -61,8 +59,6 @@ struct UserIndex: Sendable {
         }
     }
 
-    var neededVersion: Int { versions.keys.max() ?? UserFile.User.plainVersion }
-
     /// In order, and without removed ones.
     func names(with topic: Topic, in account: [UInt8]) -> [[UInt8]] {
         topics.values(withPrefix: topic.prefix(in: account))
@@ -92,11 +88,7 @@ struct UserIndex: Sendable {
         let bytes = entry.chargedBytes
         chargedBytes += step * bytes
         storedBytes += step * (entry.line.count + 1)
-        let isMark = user.account == FreedNames.account
-        let needed = isMark ? UserLog.firstVersion : user.version
-        let count = versions[needed, default: 0] + step
-        versions[needed] = count > 0 ? count : nil
-        guard !isMark else { return }
+        guard user.account != FreedNames.account else { return }
 
         buckets[UserFile.bucket(of: name)][name] = isPresent ? name : nil
         var usage = accounts[user.account] ?? Usage()

@@ -1,6 +1,4 @@
 /// The marks of disabled users. They are entries of their own, so no concurrent change of a user undoes them.
-///
-/// Earlier releases ignore them, so they need `FormatLevel.release1`.
 package enum UserLocks {
     private static let (switchPurpose, lockPurpose) = ("switch", "lock")
     private static let switchPrefix = PrincipalKind.group.name("\(switchPurpose)-".utf8)

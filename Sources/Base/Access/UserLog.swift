@@ -35,9 +35,7 @@ struct UserLog: Sendable {
     /// A whole file, without changes.
     static func snapshot(of users: UserFile) throws(CryptographyError) -> [UInt8] {
         let id = ByteText.hex(try RandomBytes.make(16))
-        return UserFileText.write(
-            users,
-            version: max(firstVersion, users.index.neededVersion), before: idPrefix + id + [newline])
+        return UserFileText.write(users, before: idPrefix + id + [newline])
     }
 
     static func change(of entries: [UserEntry]) -> [UInt8] {

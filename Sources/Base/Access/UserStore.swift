@@ -33,13 +33,10 @@ package struct UserStore: Sendable {
     /// Path of the file; beside it lie `.lock` and, for moments, `.new`.
     package let path: String
     private let clusterKey: ClusterKey
-    private let mayAppend: @Sendable () -> Bool
 
-    /// - Parameter mayAppend: whether the file may get the format with appended changes, which it then keeps.
-    package init(path: String, clusterKey: ClusterKey, mayAppend: @escaping @Sendable () -> Bool = { false }) {
+    package init(path: String, clusterKey: ClusterKey) {
         self.path = path
         self.clusterKey = clusterKey
-        self.mayAppend = mayAppend
     }
 
     /// The version on disk; nil when there is no file.
@@ -93,9 +90,8 @@ package struct UserStore: Sendable {
     package func edit<Result>(
         knowing known: UserFile? = nil, _ change: (inout UserFile) throws(UserFile.Failure) -> Result
     ) throws(Failure) -> Result {
-        var known = known
         // A command reads the whole file before it takes the lock, so that the node's changes need not wait for that.
-        if known == nil, mayAppend() { known = try load() }
+        let known = if let known { known } else { try load() }
         let lock = open(path + ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else { throw .system(step: "open", code: errno) }
         defer { close(lock) }
@@ -123,12 +119,7 @@ package struct UserStore: Sendable {
             }
         }
         let text: [UInt8]
-        if log != nil || mayAppend() {
-            do { text = try UserLog.snapshot(of: users) } catch { throw .content(.cryptography(error)) }
-        } else {
-            text = users.serialized()
-            guard text.count <= UserFile.maximumFileSize else { throw .content(.tooLarge) }
-        }
+        do { text = try UserLog.snapshot(of: users) } catch { throw .content(.cryptography(error)) }
         do { try replace(with: text) } catch {
             // A user can be locked out while the disk is full.
             guard error.isDiskFull else { throw error }

@@ -48,12 +48,8 @@ struct RingFileStatus {
     var obstacles: [String] {
         processes.compactMap { name, formats in
             guard let formats else { return "\(name) is unreachable" }
-            return formats.known == .current ? nil : "\(name) runs \(Self.version(of: formats))"
+            return formats.known == .current ? nil : "\(name) runs \(formats.known)"
         }
-    }
-
-    private static func version(of formats: ProcessFormats) -> String {
-        formats == .unannounced ? "\(formats.known) or earlier" : "\(formats.known)"
     }
 
     var json: JSONValue {
@@ -73,7 +69,7 @@ struct RingFileStatus {
 
     var table: [String] {
         ["PROCESS".padded(32) + " VERSION"]
-            + processes.map { $0.padded(32) + " " + ($1.map(Self.version) ?? "unreachable") }
+            + processes.map { $0.padded(32) + " " + ($1?.known.description ?? "unreachable") }
     }
 
     var summary: String {
@@ -82,7 +78,7 @@ struct RingFileStatus {
             return "This cluster.json allows the formats of \(formats). A rollback is not possible.\n"
                 + "Copy it to every machine, and then restart these one at a time: \(waiting.joined(separator: ", "))."
         }
-        let rollback = isBegun ? "A rollback is not possible." : "You can roll back to \(FormatLevel.release1)."
+        let rollback = isBegun ? "A rollback is not possible." : "You can roll back to \(formats)."
         return "The upgrade to \(FormatLevel.current) is not finished. \(rollback)\n" + UpgradeCommand.advice(obstacles)
     }
 }

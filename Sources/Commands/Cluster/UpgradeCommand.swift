@@ -1,4 +1,3 @@
-import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
@@ -45,15 +44,7 @@ struct UpgradeCommand: ParsableCommand {
             }
             print("")
             if status.isFinished { return print(UpgradeCommand.finished) }
-            print(
-                "The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.rollbackTarget).")
-            if status.rollbackTarget != status.formats {
-                print(
-                    "Do not go back further: \(status.formats) would accept sessions and links that have been revoked.")
-            }
-            if status.rollbackTarget == .original, status.nodes.contains(where: \.node.hasCloudPort) {
-                print("For that, the OpenStack services need the backup of their tables from before the upgrade.")
-            }
+            print("The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.formats).")
             print(UpgradeCommand.advice(status.obstacles))
         }
     }
@@ -103,7 +94,7 @@ struct UpgradeCommand: ParsableCommand {
                             + "\(ProcessFormats.Report.proxySeconds) seconds")
                 }
                 try confirmation.ask(Self.question)
-                try directory.lockOutReleases(before: .current)
+                try directory.migrate(to: .current)
                 status = try RingFileStatus(directory)
             }
             print(options.json ? status.json.text : status.summary)
@@ -127,11 +118,7 @@ struct UpgradeCommand: ParsableCommand {
     private static func status(_ options: RunningStoreOptions) throws -> UpgradeStatus {
         try options.ask { client in
             let map = try client.newestMap()
-            var status = UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
-            let directory = ClusterDirectory(options.data)
-            status.hasRevocations =
-                try map.formats < .release1 && directory.users(directory.open()).load().hasRevocations
-            return status
+            return UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
         }
     }
 }

@@ -166,7 +166,7 @@ final class Member: Sendable {
         try process.clock.start(map: map)
         let node = try node()
         guard let map = map.map else { return }
-        try directory.adoptFormats(of: map, logger: logger)
+        try directory.adopt(map.formats, logger: logger)
         try checkBuilders(map)
         let rings = CurrentRings(ClusterRings(map: map, hasher: identity.hasher))
         // A node that has just joined has none of a last run.
@@ -187,9 +187,9 @@ final class Member: Sendable {
                 member: context, before: last,
                 indexDirectory: replication.indexDirectory, paths: places.devicePaths, logger: process.logger,
                 listeners: listeners
-            ) { [service = self.map, listener] in
+            ) { [listener] in
                 // A guest's export may be older than every node.
-                $0.makeSucceededFuture(service.map?.isUpgraded == true && listener.oldestPeerVersion >= .version11)
+                $0.makeSucceededFuture(listener.oldestPeerVersion >= .version11)
             }
         } stop: { $0.close() }
         storage.use(map.proxySettings, identity: identity)
@@ -252,7 +252,6 @@ final class Member: Sendable {
                         workers: process.workers),
                     readiness: readiness,
                     storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
-                    hasOlderNodes: { [service = self.map] in service.map?.isUpgraded != true },
                     logger: process.logger)
             } stop: { (proxy: ProxyAssembly) in
                 listeners.endListeners()
@@ -312,7 +311,7 @@ final class Member: Sendable {
     }
 
     private func follow(_ map: ClusterMap, _ running: Running, local: LocalNode) {
-        do { try directory.adoptFormats(of: map, logger: logger) } catch {
+        do { try directory.adopt(map.formats, logger: logger) } catch {
             logger.critical("Stopping the node", metadata: ["error": "\(error)"])
             kill(getpid(), SIGTERM)
             return

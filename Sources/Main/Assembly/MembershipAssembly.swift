@@ -29,15 +29,14 @@ extension ChangeChecks {
 }
 
 extension ClusterDirectory {
-    /// Keeps the releases out of this directory that do not know the cluster's formats. Throws if this is one of them.
-    func adoptFormats(of map: ClusterMap, logger: Logger) throws {
-        guard let level = map.finishedFormats else { return }
+    /// Brings this directory to the store's formats. Throws if this program does not know them.
+    func adopt(_ level: FormatLevel, logger: Logger) throws {
         guard level <= .current else {
             throw CommandError("the cluster has finished its upgrade to \(level): install that version on this node")
         }
         // A full disk must not stop the node. The next map or start tries again.
-        do { try lockOutReleases(before: level) } catch {
-            logger.error("Failed to record the finished upgrade in cluster.json", metadata: ["error": "\(error)"])
+        do { try migrate(to: level) } catch {
+            logger.error("Failed to migrate the data directory", metadata: ["level": "\(level)", "error": "\(error)"])
         }
     }
 

@@ -44,7 +44,7 @@ final class ProxyAssembly: Sendable {
         knownKeys: KnownKeys = KnownKeys(), listeners: EventHub? = nil, joins: JoinService? = nil,
         readiness: ReadinessService? = nil,
         storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil,
-        hasOlderNodes: @escaping @Sendable () -> Bool = { false }, logger: Logger
+        logger: Logger
     ) throws {
         self.logger = logger
         self.buffers = buffers
@@ -79,7 +79,7 @@ final class ProxyAssembly: Sendable {
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, hasOlderNodes: hasOlderNodes,
+            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking,
             audit: frontend.audit, bufferBytes: buffers.limit, logJournal: logJournal)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)

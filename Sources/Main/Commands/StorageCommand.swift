@@ -47,6 +47,7 @@ struct StorageCommand: ServingCommand {
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
         try process.clock.start()
         let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, formats: identity.formats)
+        try directory.adopt(identity.formats, logger: process.logger)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
         let table = DeviceTable(rings)
@@ -150,6 +151,7 @@ struct ProxyCommand: ServingCommand {
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         try process.clock.start()
         let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, formats: identity.formats)
+        try directory.adopt(identity.formats, logger: process.logger)
         let nodes = NodeTable()
         let remote = DeviceTable(rings).connect(
             except: nil, group: process.group, credentials: try identity.wireCredentials(),

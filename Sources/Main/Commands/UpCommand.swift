@@ -206,7 +206,7 @@ struct UpCommand: ServingCommand {
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
-            map.finishedFormats = member.identity.finishedFormats
+            map.finishedFormats = member.identity.formats
             map.settings = settings
             // The users of a store that ran from ring files keep the access that they had.
             if member.localDevices(map).allSatisfy(\.isEmpty) {

@@ -80,9 +80,6 @@ struct MinIOStart {
         }
         let changed = settings.filter { member.map.map?.settings[$0.key] != $0.value }
         guard !changed.isEmpty else { return }
-        if changed[MinIOServer.corsSetting] != nil, let formats = member.map.map?.formats, formats < .release1 {
-            throw CommandError("MINIO_API_CORS_ALLOW_ORIGIN needs `ringfort upgrade finish`; start without it first")
-        }
         do { _ = try MapChanger(member.map).change(.changeSettings(changed)) } catch {
             throw CommandError(
                 "cannot apply the variables to \(changed.keys.sorted().joined(separator: ", ")): \(error)")

@@ -64,9 +64,6 @@ package struct AlertChannel: StoredValue {
         }
     }
 
-    /// Whether it has settings that a release before 1.0 would drop.
-    package var needsRelease1: Bool { format != nil || mail?.helo != nil || mail?.oauth != nil }
-
     package var kind: String { mail == nil ? "webhook" : "mail" }
 
     /// Without a webhook's path, which is often its secret.

@@ -10,13 +10,10 @@ package struct AlertClient {
     private let calls: CallClient
     private let nodes: [MapNode]
     private let ownID: String?
-    private let formats: FormatLevel
 
     package init(_ cluster: ClusterClient, in directory: ClusterDirectory) throws {
         calls = try CallClient(cluster.client, in: directory)
-        let map = try cluster.map()
-        nodes = map.nodes
-        formats = map.formats
+        nodes = try cluster.map().nodes
         ownID = try MemberFile.open(directory)?.node
     }
 
@@ -29,10 +26,7 @@ package struct AlertClient {
 
     /// Returns the names of the nodes that do not have it yet.
     package func store(_ state: AlertState) throws -> [String] {
-        guard formats >= .release1 || !state.channels.values.contains(where: \.needsRelease1) else {
-            throw CommandError("--format, --helo and OAuth need `ringfort upgrade finish`")
-        }
-        return try zip(nodes, ask(AlertCalls.store, state)).filter { $0.1 == nil }.map(\.0.name)
+        try zip(nodes, ask(AlertCalls.store, state)).filter { $0.1 == nil }.map(\.0.name)
     }
 
     /// Has this node, or each, send a test message.

@@ -8,8 +8,6 @@ import StorageWire
 package struct UpgradeStatus {
     package let formats: FormatLevel
     package let nodes: [NodeView]
-    /// Whether a credential has been revoked or signed out.
-    package var hasRevocations = false
 
     package init(formats: FormatLevel, nodes: [NodeView]) {
         self.formats = formats
@@ -17,9 +15,6 @@ package struct UpgradeStatus {
     }
 
     package var isFinished: Bool { formats >= .current }
-
-    /// The oldest release to roll back to. One before 1.0 would accept revoked sessions and links again.
-    package var rollbackTarget: FormatLevel { hasRevocations ? max(formats, .release1) : formats }
 
     /// One phrase for each node that is not known to run this version.
     package var obstacles: [String] {
@@ -34,7 +29,7 @@ package struct UpgradeStatus {
             JSONMember("version", .string("\(FormatLevel.current)")), JSONMember("finished", .bool(isFinished)),
             JSONMember("format_level", .integer(formats.rawValue)),
             JSONMember("rollback_possible", .bool(!isFinished)),
-            JSONMember("rollback_to", isFinished ? .null : .string("\(rollbackTarget)")),
+            JSONMember("rollback_to", isFinished ? .null : .string("\(formats)")),
             JSONMember("obstacles", .array(isFinished ? [] : obstacles.map { .string($0) })),
             JSONMember("nodes", .array(nodes.map(\.json))),
         ])
@@ -61,8 +56,6 @@ package struct UpgradeStatus {
 extension NodeView {
     /// The newest level that its program knows; `nil` unless this very node has responded.
     fileprivate var formats: FormatLevel? {
-        guard standing != nil else { return nil }
-        guard let program else { return isOld ? .original : nil }
-        return FormatLevel(version: program.version, wire: Int(program.wire.upperBound.rawValue))
+        standing == nil ? nil : program.map { FormatLevel(version: $0.version) }
     }
 }

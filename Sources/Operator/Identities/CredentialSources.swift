@@ -37,7 +37,7 @@ package struct ClusterCredentials: CredentialSources {
     package init(_ directory: ClusterDirectory, cluster: ClusterClient?) throws {
         store = directory.users(try directory.open())
         let map = try? directory.storedMap()
-        sharesUsers = map.map { $0.formats >= .release1 && $0.nodes.contains { $0.cloudDatabase != nil } } ?? false
+        sharesUsers = map?.nodes.contains { $0.cloudDatabase != nil } ?? false
         calls = try cluster.map { try CallClient($0.client, in: directory) }
         nodes = try cluster?.map().nodes.filter(\.role.hasAPI) ?? []
     }

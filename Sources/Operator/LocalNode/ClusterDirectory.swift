@@ -26,7 +26,7 @@ package struct ClusterIdentity: Sendable {
     }
 
     /// What a process without a cluster map may write.
-    package var formats: FormatLevel { finishedFormats ?? .original }
+    package var formats: FormatLevel { finishedFormats ?? .release1 }
     package var accessKey: ClusterKey { ClusterKey(secret: key, former: formerKeys.map { ClusterKey(secret: $0) }) }
     package var hasher: PathHasher { PathHasher(prefix: hashPrefix, suffix: hashSuffix) }
 }
@@ -142,14 +142,6 @@ package struct ClusterDirectory: Sendable {
         try AtomicFile.write(identity.stored, to: file("cluster.json"), mode: 0o600)
     }
 
-    /// Makes the level the version of `cluster.json`. Every release reads that file first, and refuses a newer one.
-    package func lockOutReleases(before level: FormatLevel) throws {
-        var identity = try open()
-        guard identity.formats < level else { return }
-        identity.finishedFormats = level
-        try write(identity)
-    }
-
     /// The identity of a cluster that must be there.
     package func open() throws -> ClusterIdentity {
         guard let identity = try load() else {
@@ -179,11 +171,7 @@ package struct ClusterDirectory: Sendable {
     }
 
     package func users(_ identity: ClusterIdentity) -> UserStore {
-        UserStore(path: file("users.json"), clusterKey: identity.accessKey) {
-            // Read anew, because the upgrade can be finished while the node runs.
-            guard let level = (try? load())?.finishedFormats else { return false }
-            return level >= .release1
-        }
+        UserStore(path: file("users.json"), clusterKey: identity.accessKey)
     }
 
     package func hasRing(_ name: String) -> Bool { access(file("\(name).ring.gz"), F_OK) == 0 }

@@ -15,11 +15,6 @@ package enum PolicyPrincipalCheck {
     {
         let (gateway, present) = (request.gateway, Set(present))
         let external = try checkLocally(principals.filter { !present.contains($0) }, gateway)
-        // Older nodes would ignore such a policy, or a part of it, and with that its denials.
-        if let first = external.first, gateway.hasOlderNodes() {
-            let hint = ", or is of the identity service while the upgrade to 1.0 is not finished"
-            throw missing(first.name, hint: hint)
-        }
         for (principal, name) in external {
             do { try await request.learn(.principal(principal)) } catch {
                 throw S3Error(.serviceUnavailable, "The identity service is unreachable")

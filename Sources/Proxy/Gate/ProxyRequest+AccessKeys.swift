@@ -1,11 +1,7 @@
 import Access
-import Daemon
 
 /// What an API has to know before it stores an access key that a client has chosen.
 extension ProxyRequest {
-    /// Whether every node can read `AccessKeyTerms` and the marks of disabled users, also after a rollback.
-    package var mayStoreKeyTerms: Bool { cluster.formats >= .release1 }
-
     /// Whether the id is that of a credential outside the users file, which a key in the file would hide.
     package func isForeignAccessKey(_ id: [UInt8]) async throws -> Bool {
         try await learn(.accessKey(id))

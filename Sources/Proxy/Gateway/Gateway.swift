@@ -38,19 +38,16 @@ package final class Gateway: Sendable {
     package let started = NIODeadline.now()
     /// `nil` without a cluster map.
     package let nodesLacking: VersionCheck?
-    /// Whether a node from before protocol 11 may run, now or after a rollback. Once false, it stays so.
-    package let hasOlderNodes: @Sendable () -> Bool
     private let transactionIDs: PerLoop<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
-        nodesLacking: VersionCheck? = nil, hasOlderNodes: @escaping @Sendable () -> Bool = { false },
+        nodesLacking: VersionCheck? = nil,
         audit: (any AuditSink)? = nil, bufferBytes: Int = .max, logJournal: AccessLogJournal? = nil
     ) {
         accessLog = AccessLog(journal: logJournal)
-        self.hasOlderNodes = hasOlderNodes
         self.audit = audit
         pacedTransfers = PacedTransfers(bufferBytes: bufferBytes)
         self.nodesLacking = nodesLacking

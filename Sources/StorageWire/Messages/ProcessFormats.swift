@@ -23,8 +23,8 @@ package struct ProcessFormats: Equatable, Sendable {
         bytes.writeMultipleIntegers(UInt32(clamping: known.rawValue), UInt32(clamping: written.rawValue))
     }
 
-    /// What is assumed of a process that does not tell: 1.0 ran from ring files, and added no formats there.
-    package static let unannounced = ProcessFormats(known: .release1, written: .original)
+    /// Those of release 1.0, which does not announce any.
+    package static let unannounced = ProcessFormats(known: .release1, written: .release1)
 
     /// A storage process's own formats, and those of the proxies that use it.
     package struct Report: Equatable, Sendable {

@@ -8,8 +8,8 @@ import Testing
 
 /// Writes that meet a bucket which has changed since it admitted them.
 @Suite(.serialized) struct BucketClosureTests {
-    private static func withDeletedBucket(formats: FormatLevel = .current) async throws -> TestCluster {
-        let cluster = try await TestCluster(skews: [0, -60 * 100_000, 60 * 100_000], formats: formats)
+    private static func withDeletedBucket() async throws -> TestCluster {
+        let cluster = try await TestCluster(skews: [0, -60 * 100_000, 60 * 100_000])
         #expect(await cluster.create().isStored)
         let closure: Result<Timestamp?, StorageFailure> = await cluster.run { loop, done in
             BucketClosure.close(loop, cluster.container(), then: done)
@@ -19,14 +19,12 @@ import Testing
         return cluster
     }
 
-    /// A node of an earlier release may have acknowledged it.
-    @Test(arguments: [false, true])
-    func aLateWriteIsRemovedOnceTheUpgradeIsFinished(isFinished: Bool) async throws {
-        let cluster = try await Self.withDeletedBucket(formats: isFinished ? .current : .original)
+    @Test func aLateWriteIsRemoved() async throws {
+        let cluster = try await Self.withDeletedBucket()
         _ = await cluster.commits { #expect(await cluster.put("late", [1], proxy: 1).isStored) }
-        #expect(await cluster.isThere() == !isFinished)
+        #expect(await cluster.isThere() == false)
         try await cluster.sweepUploads()
-        #expect(await cluster.get("late") == (isFinished ? .missing : .body([1])))
+        #expect(await cluster.get("late") == .missing)
         try await cluster.stop()
     }
 

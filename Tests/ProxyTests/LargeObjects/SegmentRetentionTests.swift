@@ -18,8 +18,8 @@ import Testing
     }
 
     /// A store with the manifest `big` under legal hold and without copies, as an earlier release leaves it.
-    private func store(_ segments: [String], formats: FormatLevel = .current) async throws -> TestCluster {
-        let cluster = try await TestCluster(formats: formats)
+    private func store(_ segments: [String]) async throws -> TestCluster {
+        let cluster = try await TestCluster()
         let settings = [
             ObjectHead.Header(name: Array("X-Versions-Enabled".utf8), value: Array("True".utf8)),
             ObjectHead.Header(name: S3Item.lock, value: LockConfiguration().stored),
@@ -77,14 +77,6 @@ import Testing
         try await cluster.sweepUploads()
         try await sweeper.run().get()
         #expect(sweeper.control.status.lastError == "")
-        try await cluster.stop()
-    }
-
-    @Test func copiesWaitForTheFinishOfAnUpgrade() async throws {
-        let cluster = try await store(["1"], formats: .original)
-        #expect(await cluster.put("1", [1]).isStored)
-        try await cluster.sweepUploads()
-        #expect(await partCount(cluster) == 0)
         try await cluster.stop()
     }
 

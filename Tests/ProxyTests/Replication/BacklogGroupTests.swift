@@ -16,8 +16,8 @@ import Testing
         return group
     }
 
-    private func makeCluster(formats: FormatLevel = .release1) async throws -> TestCluster {
-        let cluster = try await TestCluster(formats: formats)
+    private func makeCluster() async throws -> TestCluster {
+        let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)
         return cluster
     }
@@ -65,15 +65,14 @@ import Testing
         }
     }
 
-    @Test(arguments: [FormatLevel.original, .release1])
-    func simultaneousChangesShareWritesOnceTheUpgradeIsFinished(formats: FormatLevel) async throws {
-        let cluster = try await makeCluster(formats: formats)
+    @Test func simultaneousChangesShareWrites() async throws {
+        let cluster = try await makeCluster()
         let keys = (0..<41).map { "key-\($0)" } + [String(repeating: "k", count: 600)]
         #expect(await queue(keys, in: cluster) == keys.count)
         let entries = try await backlog(cluster)
         #expect(entries.map { String(decoding: $0.key, as: UTF8.self) }.sorted() == keys.sorted())
         let groups = Dictionary(grouping: entries.compactMap(\.group)) { $0 }
-        #expect(groups.values.map(\.count).sorted() == (formats == .release1 ? [8, 32] : []))
+        #expect(groups.values.map(\.count).sorted() == [8, 32])
         try await cluster.stop()
     }
 

@@ -30,7 +30,7 @@ extension UserFile.User {
             String(decoding: id, as: UTF8.self), of: String(decoding: qualifiedName, as: UTF8.self), madeBy: makers[id])
     }
 
-    /// Records who has made one of its access keys, or without `key` the entry. Needs `FormatLevel.release1`.
+    /// Records who has made one of its access keys, or without `key` the entry.
     package mutating func setMaker(_ maker: CredentialChain?, ofKey key: [UInt8]? = nil) {
         makers[key ?? Self.itself] = maker
     }

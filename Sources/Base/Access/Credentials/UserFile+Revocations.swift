@@ -10,9 +10,6 @@ extension UserFile {
     static let maxRemovalsPerSignOut = 8
     private static let markDigest = MessageAuthenticator(key: revocationAccount)
 
-    /// Whether anything was ever revoked or signed out.
-    package var hasRevocations: Bool { count(.group, of: Self.revocationAccount) > 0 }
-
     /// When an id was last revoked, in 10-microsecond ticks since 1970.
     package func revocationTime(of id: String) -> UInt64? { mark(Self.markName("id", id))?.changed }
 

@@ -81,10 +81,6 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
 
     private func transfer(_ mode: BucketTransfer.Mode) throws -> BucketTransfer.Report {
         let map = try store.ask { try $0.map() }
-        guard map.formats >= .release1 else {
-            throw CommandError(
-                "earlier releases would go on writing to the bucket: run `ringfort upgrade finish` first")
-        }
         let (old, new) = (try place(.bucket, name), try place(.account, to).account)
         let requiresEncryption = try ProxySettings(map.settings, proxies: 1).encryptedAccounts.contains(new)
         let data = store.data

@@ -124,7 +124,7 @@ private struct Diagnosis {
             diagnoses += OpenDefaults(map: map, data: options.data).findings(users: users, nodes: reports)
             diagnoses += try StateReport.findings(
                 of: nodes, CallClient(client.client, in: directory), data: options.data)
-            if map.formats >= .release1 { diagnoses += UnfinishedTransfers.findings(data: options.data) }
+            diagnoses += UnfinishedTransfers.findings(data: options.data)
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings + diagnoses
                 + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
                 + ListingHealth.findings(map: map, nodes: nodes, data: options.data)

@@ -47,20 +47,12 @@ struct AllUsers {
         return IdentityUsers(node: node.store)
     }
 
-    /// Throws while an earlier release may run.
-    func requireRelease1() throws {
-        guard try directory.storedMap().map({ $0.formats >= .release1 }) ?? true else {
-            throw CommandError("\(UserFile.Failure.olderNodes)")
-        }
-    }
-
     /// What a new key or password descends from, for `ringfort user revoke`; `nil` for a command on the node.
     func maker() throws -> CredentialChain? {
         guard let caller = node.caller else { return nil }
         guard let chain = caller.credential else {
             throw CommandError("a trust cannot create keys or passwords, which would outlast it")
         }
-        try requireRelease1()
         return chain
     }
 

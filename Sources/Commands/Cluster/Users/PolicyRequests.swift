@@ -16,12 +16,8 @@ struct SetUserPolicy: UserChange {
         let (users, own) = (AllUsers(node), try AllUsers.StoreName(withPolicies: user))
         let policy = NamedPolicy(name: Array(name.utf8), document: Array(document.utf8))
         do { try UserPolicy.check(policy.document) } catch { throw CommandError(error.message) }
-        let hasOlderNodes = try users.directory.storedMap()?.isUpgraded == false
         try users.edit { (file, now) throws(UserFile.Failure) in
-            func set(in file: inout UserFile) throws(UserFile.Failure) {
-                try file.setPolicy(policy, account: own.account, name: own.user, now: now)
-            }
-            if hasOlderNodes { try file.keepingFormat(set) } else { try set(in: &file) }
+            try file.setPolicy(policy, account: own.account, name: own.user, now: now)
         }
         return AdminReport(["policy": .string(name), "set": true], lines: ["\(name) set"])
     }

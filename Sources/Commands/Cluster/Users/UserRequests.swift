@@ -166,7 +166,6 @@ struct SetUserState: UserChange {
         let users = AllUsers(node)
         let done = AdminReport(user: name, done: enabled ? "enabled" : "disabled")
         if let own = AllUsers.StoreName(name) {
-            try users.requireRelease1()
             return try users.change(storeUser: name, command: enabled ? "enable" : "disable", locksOut: !enabled) {
                 try users.edit { (file, now) throws(UserFile.Failure) in
                     try UserLocks.setDisabled(!enabled, account: own.account, name: own.user, in: &file, now: now)
@@ -191,7 +190,6 @@ struct SetUserState: UserChange {
     }
 
     private func postpone(_ users: AllUsers) throws -> AdminReport {
-        try users.requireRelease1()
         try setPendingLock(true, users)
         var report = AdminReport(["user": .string(name), "pending": true], lines: ["\(name) will be disabled"])
         report.note =

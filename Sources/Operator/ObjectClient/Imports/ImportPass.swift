@@ -90,9 +90,7 @@ package struct ImportPass: Sendable {
             throw CommandError("the bucket \(bucket.bucket) needs versioning; turn it on first")
         }
         guard own.header("x-ringfort-imports") != nil || keepsVersions && !options.deletes else {
-            throw CommandError(
-                "to follow deletions, or to import without versioning, the destination needs a finished upgrade to 1.0"
-            )
+            throw CommandError("to follow deletions, or to import without versioning, upgrade the destination")
         }
         if options.deletes { flags.append("repair") }
         let lock = try S3Failure.ignoring(403) {

@@ -93,9 +93,7 @@ final class PendingVersionSweep: @unchecked Sendable {
         then: @escaping (Bool) -> Void
     ) {
         guard let row = rows.first else { return then(isClean) }
-        guard !walk.isStopped, SegmentRetention.isAvailable(loop), let key = key(of: row.name, facts) else {
-            return then(false)
-        }
+        guard !walk.isStopped, let key = key(of: row.name, facts) else { return then(false) }
         SegmentRetention.run(loop, key, storedAs: row.name) { [self] result in
             switch result {
             case .failure(let failure): walk.note(failure, bucket)

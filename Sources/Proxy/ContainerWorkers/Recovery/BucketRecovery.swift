@@ -47,9 +47,6 @@ package struct BucketRecovery {
     ///
     /// A drill's mark also closes a bucket that an earlier run has left empty.
     package func create(buckets: [(entry: CatalogEntry, mark: RecoveryMark?)]) throws {
-        guard proxy.cluster.formats >= .release1 || buckets.allSatisfy({ $0.mark == nil }) else {
-            throw StorageFailure(.refused, "earlier releases cannot fill a bucket: run `ringfort upgrade finish` first")
-        }
         _ = try proxy.mapTasks(buckets) { loop, bucket in try await Self.create(bucket.entry, bucket.mark, loop) }
     }
 

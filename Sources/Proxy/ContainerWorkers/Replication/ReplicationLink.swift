@@ -166,7 +166,7 @@ struct ReplicationLink {
         guard let first = keys.first else { return then(.success(0)) }
         target(first).orFail(then) { object in
             var group = BacklogGroup()
-            guard BacklogGroup.isUsed(beside: object, loop), group.append(first) else {
+            guard BacklogGroup.isUsed(beside: object), group.append(first) else {
                 return queue(first) { then($0.map { 1 }) }
             }
             for key in keys.dropFirst() {

@@ -1,12 +1,9 @@
-package import Access
+import Access
 import Daemon
 import HTTPServer
 
 /// The request's credential in the ledger of last uses, and in the audit log.
 extension ProxyRequest {
-    /// The maker to store with a new key or role; `nil` while older nodes could not read it.
-    package var recordedMaker: CredentialChain? { cluster.formats >= .release1 ? requester.credential : nil }
-
     func noteCredentialUse() {
         guard let chain = requester.credential else { return }
         let (ledger, now) = (gateway.users.ledger, gateway.now())

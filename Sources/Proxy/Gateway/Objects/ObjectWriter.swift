@@ -123,7 +123,7 @@ package final class ObjectWriter {
         if case .named? = target.encryption { target.keyUser = permit.request.asKeyUser }
         if target.agent != nil, !target.reportsCreation { unreported = (permit, metadata) }
         let upload = ObjectUpload.make(
-            loop, target, metadata.recordingExpiry(at: target, loop), condition: condition?.holds,
+            loop, target, metadata.recordingExpiry(at: target), condition: condition?.holds,
             expectedLength: length ?? -1, accepts: { [weak self] etag, _ in self?.accepts(etag) ?? false },
             amend: { filter?.amend($0) ?? $0 }, completion: { [weak self] in self?.complete($0, version: $1) })
         upload.timestamp = timestamp

@@ -35,7 +35,6 @@ final class AdminCall: APICall {
         guard !signer.isOfProject else {
             throw IAMError.denied("MinIO's admin API needs the key of a store user, such as admin:admin.")
         }
-        guard !isChange || request.mayStoreKeyTerms else { throw IAMError(.olderNodes) }
         var body = try await readBody(of: request, promised: payload)
         if route.sealing.coversRequest { body = try await transform(body, seals: false, for: signer, request) }
         let admin = AdminRequest(request, self, signer: signer, query: try QueryParameters(request.head), body: body)

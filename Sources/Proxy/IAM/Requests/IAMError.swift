@@ -59,8 +59,6 @@ struct IAMError: Error {
         case .tooManyUsers, .tooLarge, .tooManyAccessKeys, .tooManyPolicies, .tooManyGroups, .limit:
             self.init("LimitExceeded", 409, message)
         case .inUse: self.init("DeleteConflict", 409, message)
-        case .olderNodes:
-            self.init("InvalidInput", 400, "This needs the upgrade to 1.0 to be finished. Ask an operator.")
         case .badName, .badKey, .badPolicy: self.init("ValidationError", 400, message)
         case .notAUserFile, .unknownVersion, .damagedLine, .wrongClusterKey, .cryptography:
             self.init("ServiceFailure", 500, "The users can't be read or written.")

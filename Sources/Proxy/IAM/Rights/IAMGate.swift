@@ -159,8 +159,8 @@ struct IAMPermit {
     var users: UserFile { request.gateway.users.users(now: request.gateway.now()) { $0 } }
 
     var ledger: CredentialLedger { request.gateway.users.ledger }
-    /// The caller's credential, once the users file may record makers.
-    var maker: CredentialChain? { request.recordedMaker }
+    /// The caller's credential, which is stored with a new key or role.
+    var maker: CredentialChain? { request.requester.credential }
 
     /// Tells the ledger of a user's new keys.
     func noteCredentials(of name: [UInt8]) {
@@ -182,16 +182,13 @@ struct IAMPermit {
             isDenial || form.action.hasPrefix("Delete") || form.action.hasPrefix("Detach")
             || form.action.hasPrefix("Remove") || form.action == "UpdateAccessKey" && form["Status"] == "Inactive"
         try await UserChangeLimits.admit(request, in: StorageAccount.name(of: account), removesRights: removesRights)
-        let (directory, keepsFormat, now) = (request.gateway.users, request.gateway.hasOlderNodes(), now)
+        let (directory, now) = (request.gateway.users, now)
         let work: @Sendable () throws -> Outcome = {
-            func limited(_ file: inout UserFile) throws(UserFile.Failure) -> Outcome {
+            try directory.edit { file throws(UserFile.Failure) in
                 guard let project else { return try change(&file, now) }
                 return try file.withinShare(of: project, isDenial: isDenial) { file throws(UserFile.Failure) in
                     try change(&file, now)
                 }
-            }
-            return try directory.edit { file throws(UserFile.Failure) in
-                keepsFormat ? try file.keepingFormat(limited) : try limited(&file)
             }
         }
         let result: Result<Outcome, any Error> = await request.waitForOtherThread { then in

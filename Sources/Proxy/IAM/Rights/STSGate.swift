@@ -159,7 +159,6 @@ struct SessionPermit {
         guard arns.count <= Self.maxPolicyARNs, form["PolicyArns"].isEmpty else {
             throw .invalid("PolicyArns is a list of at most \(Self.maxPolicyARNs) members.")
         }
-        if !arns.isEmpty { try requireUpgradedNodes() }
         return try arns.map { arn throws(IAMError) in
             guard let policy = AttachablePolicy.find(arn: arn, of: account, in: users) else {
                 throw IAMError(
@@ -170,9 +169,6 @@ struct SessionPermit {
     }
 
     func begin(_ terms: SessionTerms) throws(IAMError) -> SessionCredentials {
-        if case .caller(let caller) = subject, caller.signer.isOfIdentityService || !terms.name.isEmpty {
-            try requireUpgradedNodes()
-        }
         let (managed, now) = (terms.managed.map(\.sessionID), gateway.now())
         let credentials: SessionCredentials?
         do {
@@ -189,10 +185,5 @@ struct SessionPermit {
         } catch { throw IAMError(.cryptography(error)) }
         guard let credentials else { throw .accessDenied }
         return credentials
-    }
-
-    /// For a session whose token older nodes would refuse.
-    private func requireUpgradedNodes() throws(IAMError) {
-        if gateway.hasOlderNodes() { throw IAMError(.olderNodes) }
     }
 }

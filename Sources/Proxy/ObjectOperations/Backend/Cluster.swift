@@ -38,8 +38,6 @@ package final class Cluster: Sendable {
         self.formats = formats
     }
 
-    var mayShareBodies: Bool { formats >= .protocol11 }
-
     package var defaultPolicy: StoragePolicy { policies.first { $0.isDefault } ?? policies[0] }
 
     package func policyName(_ index: UInt8) -> String {

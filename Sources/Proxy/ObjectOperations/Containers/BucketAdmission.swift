@@ -50,10 +50,8 @@ struct BucketAdmission {
             case .success(let state):
                 guard sameBucket(state) == nil else { return then(nil) }
                 // It must not show in a new bucket. The deletion found the bucket empty after this write's time, so
-                // the write has replaced nothing. Earlier releases delete without waiting for the other proxies.
-                guard let deleted = state.head?.deleted, time < deleted, loop.cluster.formats >= .release1 else {
-                    return then(Self.gone)
-                }
+                // the write has replaced nothing.
+                guard let deleted = state.head?.deleted, time < deleted else { return then(Self.gone) }
                 ObjectChanges.delete(loop, target.forDeletion, at: time.next) { _ in then(Self.gone) }
             }
         }

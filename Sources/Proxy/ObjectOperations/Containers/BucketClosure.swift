@@ -20,8 +20,8 @@ enum BucketClosure {
 
     /// Yields the time of the closure, or `nil` if the bucket is gone.
     static func close(_ loop: ProxyLoop, _ table: TableTarget, then: @escaping StorageCallback<Timestamp?>) {
-        // Earlier releases ignore a closure, and so does the store when it writes to its own containers.
-        let isBinding = loop.cluster.formats >= .release1 && table.account != LeftSegments.account
+        // The store ignores a closure when it writes to its own containers.
+        let isBinding = table.account != LeftSegments.account
         let metadata = [ObjectHead.Header(name: item, value: isBinding ? TableHead.bindingClosure : Array("1".utf8))]
         TableChanges.update(loop, table, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata) { outcome in
             switch outcome {

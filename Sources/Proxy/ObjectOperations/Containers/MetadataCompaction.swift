@@ -18,10 +18,7 @@ package enum MetadataCompaction {
         _ loop: ProxyLoop, _ target: TableTarget, _ state: TableState, failed: @escaping (StorageFailure) -> Void,
         then: @escaping () -> Void
     ) {
-        // Earlier releases ignore the floor.
-        guard loop.cluster.formats >= .release1, state.isLive, let latest = state.head?.dueHorizon else {
-            return then()
-        }
+        guard state.isLive, let latest = state.head?.dueHorizon else { return then() }
         func end(_ outcome: TableChanges.Outcome) {
             if case .unavailable(let failure) = outcome { failed(failure) } else { then() }
         }

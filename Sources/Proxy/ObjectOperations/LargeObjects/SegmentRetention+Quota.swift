@@ -5,9 +5,7 @@ package import StorageWire
 extension SegmentRetention {
     /// Refuses a new large object or symlink if the bucket's default retention would need copies that do not fit.
     package static func limit(_ upload: ObjectUpload, of type: StoredType, to key: ObjectTarget, _ loop: ProxyLoop) {
-        guard key.lock?.retention != nil, key.quotaCheck != nil, type.hasNamedSegments, isAvailable(loop) else {
-            return
-        }
+        guard key.lock?.retention != nil, key.quotaCheck != nil, type.hasNamedSegments else { return }
         upload.addPreparation { reserveRoom(for: type, in: key, loop, then: $0) }
     }
 

@@ -80,11 +80,8 @@ package final class SegmentRetention {
         }
     }
 
-    /// The sweeper of an earlier release would delete the copies.
-    package static func isAvailable(_ loop: ProxyLoop) -> Bool { loop.cluster.formats >= .release1 }
-
     package static func isNeeded(for head: ObjectHead, source: Source? = nil, _ loop: ProxyLoop) -> Bool {
-        StoredType(head.contentType).hasNamedSegments && isAvailable(loop)
+        StoredType(head.contentType).hasNamedSegments
             && (source?.copies != nil || head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds))
     }
 

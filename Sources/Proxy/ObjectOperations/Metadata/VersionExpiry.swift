@@ -6,8 +6,8 @@ package import StorageWire
 
 extension ObjectMetadata {
     /// The metadata of a new object, with that record if it becomes a version that expires.
-    func recordingExpiry(at target: ObjectTarget, _ loop: ProxyLoop) -> ObjectMetadata {
-        guard let deleteAt, target.versioning == .kept, loop.cluster.formats >= .release1 else { return self }
+    func recordingExpiry(at target: ObjectTarget) -> ObjectMetadata {
+        guard let deleteAt, target.versioning == .kept else { return self }
         var metadata = self
         metadata.items.set(MetadataItem(name: S3Item.expiry, value: Array(String(deleteAt).utf8)))
         return metadata
@@ -22,7 +22,7 @@ extension ObjectHead {
     }
 
     /// The same version after its key has got another expiry, or has lost it.
-    package func with(keyExpiry: UInt64?, _ loop: ProxyLoop) -> ObjectHead {
-        loop.cluster.formats >= .release1 ? with(S3Item.expiry, keyExpiry.map { Array(String($0).utf8) }) : self
+    package func with(keyExpiry: UInt64?) -> ObjectHead {
+        with(S3Item.expiry, keyExpiry.map { Array(String($0).utf8) })
     }
 }

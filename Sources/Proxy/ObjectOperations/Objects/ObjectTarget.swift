@@ -104,7 +104,7 @@ package struct ObjectTarget {
     /// A link in the same storage policy. It has no name and no row.
     func link(_ hash: PathHash) -> ObjectTarget { ObjectTarget(self, object: [], link: hash) }
 
-    var mayShareBodies: Bool { cluster.mayShareBodies && !isEventual }
+    var mayShareBodies: Bool { !isEventual }
 
     var compresses: Bool { cluster.policies.contains { $0.index == policy && $0.compresses } }
 

@@ -21,10 +21,8 @@ struct BacklogGroup {
     private static let typePrefix = Array("application/x-replication-changes;keys=".utf8)
     private static let separator = UInt8(ascii: "&")
 
-    /// Earlier releases would delete a group unread. With eventual consistency, `dissolve` could revive a deleted bucket.
-    static func isUsed(beside object: ObjectTarget, _ loop: ProxyLoop) -> Bool {
-        loop.cluster.formats >= .release1 && !object.isEventual
-    }
+    /// With eventual consistency, `dissolve` could revive a deleted bucket.
+    static func isUsed(beside object: ObjectTarget) -> Bool { !object.isEventual }
 
     /// Returns `false` if there is no room for the key.
     mutating func append(_ key: [UInt8]) -> Bool {

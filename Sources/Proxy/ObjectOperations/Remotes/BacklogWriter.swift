@@ -47,7 +47,7 @@ final class BacklogWriter {
     /// Call it after the change of the key.
     func add(_ loop: ProxyLoop, for object: ObjectTarget, to destination: RemoteDestination, then: @escaping Completion)
     {
-        guard let bucket = object.bucket, BacklogGroup.isUsed(beside: object, loop) else {
+        guard let bucket = object.bucket, BacklogGroup.isUsed(beside: object) else {
             return BacklogEntry.add(loop, for: object, to: destination, then: then)
         }
         let route = Route(

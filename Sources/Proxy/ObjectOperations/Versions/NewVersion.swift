@@ -55,14 +55,14 @@ final class NewVersion {
                 guard accepts(etag, size) else { return nil }
                 var metadata = amend(lasting)
                 var type = StoredType(metadata.contentType)
-                (type.isPending, type.order, type.written) = (PendingVersion.isUsed(for: key, loop), nil, nil)
+                (type.isPending, type.order, type.written) = (PendingVersion.isUsed(for: key), nil, nil)
                 metadata.contentType = type.bytes
                 head = ObjectHead(place, etag: etag, size: size, metadata: metadata)
                 return head
             },
             completion: { [self] in stored($0) })
         upload.version = id
-        if condition != nil, !PendingVersion.isUsed(for: key, loop) { upload.preparation = checkCondition }
+        if condition != nil, !PendingVersion.isUsed(for: key) { upload.preparation = checkCondition }
         return upload
     }
 

@@ -37,9 +37,7 @@ package struct PendingVersion {
     }
 
     /// Whether a client's new versions begin as pending. Without a majority, nobody could tell that one has failed.
-    static func isUsed(for key: ObjectTarget, _ loop: ProxyLoop) -> Bool {
-        loop.cluster.formats >= .release1 && !key.isEventual
-    }
+    static func isUsed(for key: ObjectTarget) -> Bool { !key.isEventual }
 
     /// Removes the mark of a committed version. If that has been deleted since, only its writer fails: it may have been
     /// taken for abandoned, because its pointer was replaced before anybody published it.
@@ -96,7 +94,7 @@ package struct PendingVersion {
     static func publishReplaced(
         _ pointer: ObjectReply?, of key: ObjectTarget, _ loop: ProxyLoop, then: @escaping () -> Void
     ) {
-        guard isUsed(for: key, loop), let pointer, let id = (try? ObjectHead(decoding: pointer.head))?.currentVersion
+        guard isUsed(for: key), let pointer, let id = (try? ObjectHead(decoding: pointer.head))?.currentVersion
         else { return then() }
         var place = key.version(id)
         place.showsPending = true

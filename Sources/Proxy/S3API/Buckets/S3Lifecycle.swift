@@ -24,9 +24,6 @@ enum S3Lifecycle {
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let rules = try await LifecycleRules(S3Document(of: request, limit: 2 * CompressedItem.maxLength).xml())
         try checkStorageClasses(of: rules, in: request.cluster)
-        if rules.keepsVersionsByCountAlone {
-            try request.requireFinishedUpgrade(for: "NoncurrentVersionExpiration without NoncurrentDays")
-        }
         let small = request.head.value(of: SmallObjects.header) ?? SmallObjects.move
         guard small == SmallObjects.stay || small == SmallObjects.move else {
             throw S3Error(.invalidArgument, details: [S3Error.Detail("ArgumentName", "\(SmallObjects.header)".utf8)])

@@ -20,10 +20,6 @@ enum S3Notifications {
             guard let known = request.settings?.notifications, let target = known[known.name(for: rule)] else {
                 throw invalid(rule, "The destination is none of those that operators have set")
             }
-            if rule.hasReads { try request.requireFinishedUpgrade(for: "s3:ObjectAccessed") }
-            if known.name(for: rule) != rule.target {
-                try request.requireFinishedUpgrade(for: "A target's id in an ARN")
-            }
             if !targets.contains(where: { $0.target == target }) { targets.append((rule, target)) }
         }
         if request.head.value(of: "x-amz-skip-destination-validation")?.isTrueValue != true {

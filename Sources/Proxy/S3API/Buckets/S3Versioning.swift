@@ -15,7 +15,7 @@ enum S3Versioning {
         var headers = request.headers()
         headers.append("x-ringfort-buckets", bytes: Array(ids.joined(separator: " ").utf8))
         headers.append(S3Dialects.header, bytes: bucket.dialect.item.value)
-        if request.keepsImportMarks { headers.append("x-ringfort-imports", "marked") }
+        headers.append("x-ringfort-imports", "marked")
         headers.append("Content-Type", "application/xml")
         return ProxyResponse(.ok, headers, body: xml.finish())
     }

@@ -69,7 +69,7 @@ enum S3Copy {
         let (request, loop, key, head) = (permit.request, permit.loop, permit.target, object.head)
         // An expiry deletes the object, so only a requester who may do that can restore one.
         let mayExpire = try await permit.allows(.createWithExpiry)
-        let keepsManifest = S3StoredVersion.keepsManifest(of: head, lock: key.lock, loop)
+        let keepsManifest = S3StoredVersion.keepsManifest(of: head, lock: key.lock)
         object.options.wantsManifest = keepsManifest
         // A pointer needs its own `SegmentCopies` if it or its source is locked.
         let hasLock = metadata.items.contains { $0.name == S3Item.retention || $0.name == S3Item.legalHold }

@@ -26,7 +26,7 @@ enum S3ObjectHeaders {
         headers.append("Accept-Ranges", "bytes")
         addItems(of: object, parameters, to: &headers)
         if object.options.keepsPointer {
-            let keepsManifest = S3StoredVersion.keepsManifest(of: object.head, lock: permit.bucket.lock, permit.loop)
+            let keepsManifest = S3StoredVersion.keepsManifest(of: object.head, lock: permit.bucket.lock)
             S3StoredVersion.describe(
                 object.head, object.reply, keepsManifest: keepsManifest, now: request.now, in: &headers)
         }

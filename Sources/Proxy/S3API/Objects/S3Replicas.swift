@@ -60,8 +60,7 @@ struct ReplicaAdmission {
             guard ReplicaOrigin.isValid(origin) else { throw S3Error(.invalidArgument, "Invalid x-ringfort-origin.") }
             return call.replicaOrigin = origin
         }
-        var description = try ReplicaDescription(origin: origin, request.head)
-        if !request.keepsImportMarks { description.importMark = nil }
+        let description = try ReplicaDescription(origin: origin, request.head)
         try check(description)
         let allowed = try await allowedAttributes(description)
         var skipsDefault = false
@@ -80,7 +79,6 @@ struct ReplicaAdmission {
     /// An import into a bucket without versions is an ordinary write, apart from its time and its mark.
     func admitUnversionedImport() async throws {
         try await requireRightToReplicate()
-        try request.requireFinishedUpgrade(for: "An import into a bucket without versioning")
         let description = try ReplicaDescription(
             origin: request.head.value(of: "x-ringfort-origin") ?? [], request.head)
         guard description.isImport, description.ciphertext == nil, !call.parameters.contains("ringfort-replica") else {

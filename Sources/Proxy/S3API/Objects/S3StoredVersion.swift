@@ -22,10 +22,9 @@ enum S3StoredVersion {
     ///
     /// The parts of an upload belong to one version. So do the segments that an object lock has kept, and only a
     /// copy in a bucket with object lock gets its own.
-    static func keepsManifest(of object: ObjectHead, lock: LockConfiguration?, _ loop: ProxyLoop) -> Bool {
+    static func keepsManifest(of object: ObjectHead, lock: LockConfiguration?) -> Bool {
         guard object.isStaticManifest, object.upload == nil else { return false }
-        return lock?.retention == nil && object.segmentCopies == nil
-            || lock != nil && SegmentRetention.isAvailable(loop)
+        return lock != nil || object.segmentCopies == nil
     }
 
     static func describe(

@@ -199,15 +199,6 @@ extension ProxyRequest {
     /// `S3Entry` creates every request of this API with one, and no other module can name it.
     var s3: S3Call { unsafeDowncast(call, to: S3Call.self) }
 
-    /// Refuses to store what nodes of earlier releases would ignore.
-    func requireFinishedUpgrade(for feature: String) throws(S3Error) {
-        guard cluster.formats < .release1 else { return }
-        throw S3Error(.invalidRequest, "\(feature) needs a finished upgrade: run `ringfort upgrade finish`")
-    }
-
-    /// A node of an earlier release would drop the mark, and no later import would delete that copy.
-    var keepsImportMarks: Bool { cluster.formats >= .release1 }
-
     /// 200 with an XML document.
     func response(xml: ByteBuffer) -> ProxyResponse { response(.ok, contentType: "application/xml", body: xml) }
 

@@ -56,7 +56,7 @@ enum SwiftObjectUpdate {
                 return nil
             }
             guard object.currentVersion == nil, permit.bucket.hasVersions else { return changed }
-            return changed.with(keyExpiry: keyExpiry, loop).changed(.metadata, at: loop.timestamps.next())
+            return changed.with(keyExpiry: keyExpiry).changed(.metadata, at: loop.timestamps.next())
         }
         let outcome = await request.wait {
             ObjectChanges.update(loop, place, at: request.swift.signedTime, change: change, completion: $0)
