@@ -325,14 +325,10 @@ class UpgradeTests(JoinTestCase):
         self.grow("two")
         sign_ins = lambda: [sign_in(node.port, "gold:miner", "shovel").status for node in self.nodes]
         self.assertEqual(sign_ins(), [200, 200])
-        # As long as nobody changes a user, the program of before can go on with it.
-        time.sleep(2)
         for node in self.nodes:
-            self.assertEqual((node.data / "users.json").read_bytes(), self.file)
+            self.assertTrue((node.data / "users.json").read_bytes().startswith(b"ringfort-users 8\nlog "))
         ringfort("user", "remove", "--data", self.nodes[1].data, "gold:miner")
         eventually(lambda: sign_ins() == [401, 401], "the user is gone")
-        for node in self.nodes:
-            self.assertTrue((node.data / "users.json").read_bytes().startswith(b"ringfort-users 2\n"))
 
 
 if __name__ == "__main__":

@@ -1,23 +1,26 @@
 """`ringfort upgrade status` and `finish`, on new clusters, ring files and the recorded data of the first release."""
 # run.py: level=ci part=cluster
 
+import base64
 import json
+import os
 import pathlib
 import shutil
 import tempfile
 import unittest
 import uuid
 
-from botocore.exceptions import ClientError
-
 from harness import directory_dump
 from harness.cluster import Cluster
 from harness.nodes import Node
 from harness.operating import s3_client
-from harness.ringfort import ROOT, Process, free_port, ringfort, ringfort_json
+from harness.ringfort import BINARY, ROOT, Process, free_port, ringfort, ringfort_json
 from harness.waiting import eventually
 
+DIALECT = "x-ringfort-dialect"
 PACKED_BODIES = 4
+PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
+RELEASE_1 = 1000
 
 
 def upgrade(node, verb):
@@ -27,6 +30,10 @@ def upgrade(node, verb):
 def directory_format(node):
     """Releases before 1.0 start only if it is 1."""
     return json.loads((node.data / "cluster.json").read_text())["version"]
+
+
+def map_has_level(node):
+    return b'"format-level"' in (node.data / "cluster.map").read_bytes()
 
 
 def checks(node):
@@ -87,32 +94,54 @@ class FinishTests(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "a newer ringfort wrote it"):
             node.up()
 
+    def test_an_older_store_is_at_the_level_of_1_0_from_its_first_start(self):
+        node = self.released()
+        self.assertEqual((directory_format(node), map_has_level(node)), (1, False))
+        node.up()
+        self.assertEqual(directory_format(node), RELEASE_1)
+        self.assertTrue((node.data / "users.json").read_text().startswith("ringfort-users 8\nlog "))
+        self.assertEqual(self.device_format_after_a_copy(node), PACKED_BODIES)
+        self.assertTrue(any(path.stat().st_nlink > 1 for path in node.data.glob("devices/*/blobs/*/*")))
+        eventually(lambda: map_has_level(node), "the node has announced itself")
+        ringfort("device", "set-class", "released/d1", "ssd", "--data", node.data)
+        ringfort("settings", "set", "audit.project-rate", "5", "--data", node.data)
+
     def test_new_formats_wait_for_the_finish(self):
         node = self.upgraded()
-        eventually(lambda: b'"class"' in (node.data / "cluster.map").read_bytes(), "the node has described itself")
-        status = ringfort("upgrade", "status", "--data", node.data).stdout
-        self.assertIn("You can roll back to 0.11 (protocol 9)", status)
-        ringfort("user", "revoke", "token/" + "0" * 24, "--data", node.data)
-        self.assertEqual(upgrade(node, "status")["rollback_to"], "1.0")
+        eventually(lambda: map_has_level(node), "the node has announced itself")
+        self.assertIn("You can roll back to 1.0", ringfort("upgrade", "status", "--data", node.data).stdout)
         self.assertIn("upgrade-unfinished", checks(node))
-        self.assertEqual((self.device_format_after_a_copy(node), directory_format(node)), (1, 1))
-        set_class = ("device", "set-class", "released/d1", "ssd", "--data", node.data)
-        new_setting = ("settings", "set", "audit.project-rate", "5", "--data", node.data)
-        for command in set_class, new_setting:
-            self.assertIn("ringfort upgrade finish", ringfort(*command, check=False).stderr)
+        new_setting = ("settings", "set", "s3.dialect", "minio", "--data", node.data)
+        self.assertIn("ringfort upgrade finish", ringfort(*new_setting, check=False).stderr)
 
         self.assertFalse(upgrade(node, "finish")["rollback_possible"])
-
-        def copies_share_bytes():
-            is_raised = self.device_format_after_a_copy(node) == PACKED_BODIES
-            return is_raised and any(path.stat().st_nlink > 1 for path in node.data.glob("devices/*/blobs/*/*"))
-
-        eventually(copies_share_bytes, "copies share their bytes")
         self.assertNotIn("upgrade-unfinished", checks(node))
-        ringfort(*set_class)
         ringfort(*new_setting)
 
-    def test_the_cors_origins_of_minio_wait_for_the_finish(self):
+    @unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier program: `make upgrade` builds one")
+    def test_nodes_of_1_0_follow_the_first_upgraded_node_to_their_own_level(self):
+        first = self.released()
+        nodes = [first, self.node("two", first), self.node("three", first)]
+        for node in nodes:
+            node.binary = pathlib.Path(PREVIOUS)
+        first.up()
+        for node in nodes[1:]:
+            node.join(first.token("--role", "proxy"))
+        self.assertEqual([directory_format(node) for node in nodes], [1] * 3)
+        for binary in BINARY, pathlib.Path(PREVIOUS):
+            self.assertEqual(first.stop(), 0)
+            first.binary = binary
+            first.again("up")
+            eventually(lambda: {directory_format(node) for node in nodes} == {RELEASE_1}, "all record the level")
+            clients = [node.client() for node in nodes]
+            for client in clients:
+                self.addCleanup(client.close)
+            for writer in clients:
+                body = uuid.uuid4().bytes * 5000
+                self.assertEqual(writer("PUT", "/versions/mixed", body).status, 201)
+                self.assertEqual([reader("GET", "/versions/mixed").body for reader in clients], [body] * 3)
+
+    def test_the_key_of_minio_waits_for_the_finish(self):
         volume = self.scratch / "volume"
         volume.mkdir()
         data = ("--data", self.released().data.rename(volume / ".ringfort"))
@@ -123,17 +152,18 @@ class FinishTests(unittest.TestCase):
             server.prefix = ["env", "-i", f"HOME={self.scratch}", "MINIO_BROWSER=off", *variables]
             server.start()
 
-        origins = "MINIO_API_CORS_ALLOW_ORIGIN=https://app.test"
-        with self.assertRaisesRegex(AssertionError, "MINIO_API_CORS_ALLOW_ORIGIN needs `ringfort upgrade finish`"):
-            start(origins)
+        key = "MINIO_KMS_SECRET_KEY=key:" + base64.b64encode(bytes(range(32))).decode()
+        with self.assertRaisesRegex(AssertionError, "MINIO_KMS_SECRET_KEY needs `ringfort upgrade finish`"):
+            start(key)
         self.assertEqual(server.process.returncode, 1)
-        start()
-        self.assertNotIn("app.test", ringfort("settings", "list", *data).stdout)
+        start("MINIO_API_CORS_ALLOW_ORIGIN=https://app.test")
+        self.assertIn("https://app.test", ringfort("settings", "list", *data).stdout)
         self.assertTrue(ringfort_json("upgrade", "status", *data)["rollback_possible"])
         ringfort("upgrade", "finish", *data)
+        ringfort("backup", "key", *data)
         self.assertEqual(server.stop(), 0)
-        start(origins)
-        self.assertIn("https://app.test", ringfort("settings", "list", *data).stdout)
+        start(key)
+        self.assertIn("wrapped_key", json.loads((volume / ".ringfort/cluster.json").read_text()))
 
     def test_the_finish_needs_every_node_and_reaches_all(self):
         first = self.upgraded()
@@ -143,7 +173,7 @@ class FinishTests(unittest.TestCase):
         self.assertEqual(refused.returncode, 1)
         self.assertIn("three is unreachable", refused.stderr)
         status = upgrade(second, "status")
-        self.assertEqual((status["format_level"], status["obstacles"]), (0, ["three is unreachable"]))
+        self.assertEqual((status["format_level"], status["obstacles"]), (RELEASE_1, ["three is unreachable"]))
 
         third.again("up")
         eventually(lambda: not upgrade(second, "status")["obstacles"], "all nodes respond")
@@ -173,27 +203,35 @@ class RingFileTests(unittest.TestCase):
     def status(self):
         return json.loads(self.run_upgrade("status", "--json").stdout)
 
-    def takes_a_newer_rule(self):
+    def new_bucket(self):
+        """A client, and a bucket for which it has asked for the dialect `minio`."""
         s3 = s3_client(self.cluster.proxy.port, "admin:admin", self.cluster.key)
         self.addCleanup(s3.close)
-        bucket = s3.create_bucket(Bucket=uuid.uuid4().hex)["Location"].lstrip("/")
+        s3.meta.events.register(
+            "before-sign.s3.CreateBucket", lambda request, **_: request.headers.add_header(DIALECT, "minio")
+        )
+        return s3, s3.create_bucket(Bucket=uuid.uuid4().hex)["Location"].lstrip("/")
+
+    def writes_the_newest_formats(self):
+        s3, bucket = self.new_bucket()
+        return s3.get_bucket_versioning(Bucket=bucket)["ResponseMetadata"]["HTTPHeaders"][DIALECT] == "minio"
+
+    def test_an_older_store_is_at_the_level_of_1_0_from_its_first_start(self):
+        self.start(is_new=False)
+        self.assertEqual(json.loads((self.cluster.shared / "cluster.json").read_text())["version"], RELEASE_1)
+        s3, bucket = self.new_bucket()
         rule = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NewerNoncurrentVersions": 2}}
-        try:
-            s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
-        except ClientError as error:
-            self.assertIn("upgrade finish", str(error))
-            return False
-        return True
+        s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
 
     def test_a_new_store_starts_finished(self):
         self.start()
-        self.assertTrue(self.takes_a_newer_rule())
+        self.assertTrue(self.writes_the_newest_formats())
         status = self.status()
         self.assertEqual((status["finished"], status["rollback_possible"], len(status["processes"])), (True, False, 4))
 
     def test_the_finish_needs_every_process_and_holds_from_its_next_start(self):
         self.start(is_new=False)
-        self.assertFalse(self.takes_a_newer_rule())
+        self.assertFalse(self.writes_the_newest_formats())
         self.assertIn("You can roll back to 1.0", self.run_upgrade("status").stdout)
         last = self.cluster.storage[-1]
         last.kill()
@@ -210,4 +248,4 @@ class RingFileTests(unittest.TestCase):
             self.assertEqual(process.stop(), 0)
             process.start()
         eventually(lambda: self.status()["finished"], "the stopped proxy no longer counts", pause=0.5)
-        self.assertTrue(self.takes_a_newer_rule())
+        self.assertTrue(self.writes_the_newest_formats())

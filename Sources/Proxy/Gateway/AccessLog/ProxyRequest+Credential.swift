@@ -1,9 +1,12 @@
-import Access
+package import Access
 import Daemon
 import HTTPServer
 
 /// The request's credential in the ledger of last uses, and in the audit log.
 extension ProxyRequest {
+    /// The maker to store with a new key or role.
+    package var recordedMaker: CredentialChain? { requester.credential }
+
     func noteCredentialUse() {
         guard let chain = requester.credential else { return }
         let (ledger, now) = (gateway.users.ledger, gateway.now())

@@ -160,7 +160,7 @@ struct IAMPermit {
 
     var ledger: CredentialLedger { request.gateway.users.ledger }
     /// The caller's credential, which is stored with a new key or role.
-    var maker: CredentialChain? { request.requester.credential }
+    var maker: CredentialChain? { request.recordedMaker }
 
     /// Tells the ledger of a user's new keys.
     func noteCredentials(of name: [UInt8]) {
