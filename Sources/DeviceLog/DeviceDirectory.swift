@@ -4,11 +4,7 @@ internal import Ring
 /// The layout of a device's directory, and `device.json`, which says whose it is.
 struct DeviceDirectory {
     static let formatVersion = 1
-    /// Of a device that may hold compressed bodies.
-    static let compressedFormatVersion = 2
-    /// Of a device whose objects may share files, which an older release would cut or reuse.
-    static let sharingFormatVersion = 3
-    /// Of a device that may hold packed bodies.
+    /// Of a device that may hold packed bodies. Earlier releases wrote 2 for compressed bodies, and 3 for links.
     static let packingFormatVersion = 4
     private static let knownFormats = formatVersion...packingFormatVersion
     private static let identityLimit = 64 << 10

@@ -19,8 +19,8 @@ package final class DeviceLog: Sendable {
     let blobs: BlobFiles
     /// See `shareTwin`.
     let recentTwins = Mutex<[ObjectKey: [ObjectKey]]>([:])
-    /// What `device.json` is known to say at least.
-    let format = Mutex(DeviceDirectory.formatVersion)
+    /// Whether `device.json` is known to have that format durably.
+    let hasPackingFormat = Mutex(false)
     let reader: RecordReader
     let queue: WriteQueue
     let stream: CommitStream

@@ -137,13 +137,6 @@ struct CompressionTests {
         #expect(log.bytesSavedByCompression == 0)
     }
 
-    @Test func theFormatIsRaisedOnlyByUsingCompressionAndStays() throws {
-        for (spaces, format) in [([], 1), ([3], 2), ([], 2)] as [(Set<UInt8>, Int)] {
-            try open(compressing: spaces).close()
-            #expect(try content("/device/device.json") == DeviceDirectory.encode(testIdentity, format: format))
-        }
-    }
-
     @Test func theAuditFindsADamagedBlock() throws {
         let log = try open()
         let path = try putBlob(Self.lines(99_000), as: 1, in: log)

@@ -10,27 +10,18 @@ extension DeviceLog {
     private static let (maxRelatives, maxTwins) = (64, 3)
     private static let maxFamilies = 4096
 
-    /// Makes releases that do not know links refuse the device. Call it before a link is stored. Blocks.
-    package func allowLinks() throws(DeviceLogError) { try raiseFormat(to: DeviceDirectory.sharingFormatVersion) }
-
-    /// Packs short streamed bodies from now on, which makes older releases refuse the device. Blocks.
+    /// Packs short streamed bodies from now on, which makes releases before 1.0 refuse the device. Blocks.
     package func allowPackedBodies() throws(DeviceLogError) {
-        try raiseFormat(to: DeviceDirectory.packingFormatVersion)
-        packer.allow()
-    }
-
-    func raiseFormat(to wanted: Int) throws(DeviceLogError) {
-        try format.withLock { (known) throws(DeviceLogError) in
-            guard known < wanted else { return }
-            try directory.raiseFormat(to: wanted)
-            known = wanted
+        try hasPackingFormat.withLock { (isRaised) throws(DeviceLogError) in
+            if !isRaised { try directory.raiseFormat(to: DeviceDirectory.packingFormatVersion) }
+            isRaised = true
         }
+        packer.allow()
     }
 
     /// The body of a stored object, for another one. Blocks.
     package func share(_ body: StoredBody) throws(DeviceLogError) -> WriteBody {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
-        try allowLinks()
         switch body {
         case .inline(let bytes): return .inline(bytes)
         case .blob(let reader) where reader.isPacked: return try packer.copy(of: reader)

@@ -1,4 +1,3 @@
-internal import Logging
 internal import Synchronization
 
 /// The key spaces whose new bodies are compressed.
@@ -21,17 +20,7 @@ final class CompressedSpaces: Sendable {
 
 extension DeviceLog {
     /// Compresses new bodies of these key spaces from now on, and of no others. Reading does not depend on it.
-    ///
-    /// The first use durably raises the device's format, so that older releases refuse it. If that fails, nothing is
-    /// compressed until the next call. Blocks.
-    package func compress(spaces: Set<UInt8>) {
-        do throws(DeviceLogError) {
-            if !spaces.isEmpty { try raiseFormat(to: DeviceDirectory.compressedFormatVersion) }
-            stream.compressedSpaces.set(spaces)
-        } catch {
-            logger.error("Failed to enable compression on the device", metadata: ["error": "\(error)"])
-        }
-    }
+    package func compress(spaces: Set<UInt8>) { stream.compressedSpaces.set(spaces) }
 
     /// How many more bytes the live objects would take without compression.
     package var bytesSavedByCompression: Int64 { catalog.memory.withLock { $0.counters.savedWords } * 8 }

@@ -34,7 +34,6 @@ extension ObjectServer {
 extension DeviceLog {
     /// The body for a replica or fragment that is being restored, if this device has the same bytes already. Blocks.
     func twin(of key: ObjectKey, head: ByteBuffer, dataTimestamp: Timestamp, length: Int64) -> WriteBody? {
-        if BodyLink.mayBe(key.hash), BodyLink(head: head) != nil { try? allowLinks() }
         let isFragment = Fragment.isSpace(key.policy)
         func origin(_ hash: PathHash, _ head: ByteBuffer, _ dataTimestamp: UInt64) -> UInt64 {
             BodyLink(head: head)?.origin ?? (isFragment ? hash.low : BodyLink.origin(of: head, at: dataTimestamp))
