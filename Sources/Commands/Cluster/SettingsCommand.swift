@@ -76,13 +76,6 @@ struct SettingsCommand: ParsableCommand {
             let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
                 if name == Setting.swiftEnforcesPolicies.rawValue { try client.checkWire(.version9, know: name) }
-                if [.auditProjectRate, .corsOrigins, .cloudBackupImages].contains(Setting(rawValue: name)) {
-                    try client.checkWire(.version12, know: name)
-                    guard try client.map().formats >= .release1 else {
-                        throw CommandError(
-                            "earlier releases do not start while \(name) is set: run `ringfort upgrade finish` first")
-                    }
-                }
                 let isNew = [.cloudBrokerCommands, .dialect, .storeKey, .acceptedRisks].contains(Setting(rawValue: name))
                 if isNew, try client.map().formats < .release1Point1 {
                     throw CommandError("release 1.0 does not start while \(name) is set: run `ringfort upgrade finish` first")

@@ -34,7 +34,7 @@ struct BucketRecoveryTests {
     }
 
     @Test func theCatalogHasUnknownSettingsAndItsDigestIgnoresObjects() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         let catalog = BucketCatalog(
             await cluster.run { loop, done in done(NIOLoopBound(loop, eventLoop: loop.eventLoop)) })
         let items = ["s3-future", "s3-inventory-days"].map { ObjectHead.Header(name: $0.bytes, value: [0, 255]) }

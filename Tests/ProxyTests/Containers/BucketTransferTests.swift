@@ -31,7 +31,7 @@ struct BucketTransferTests {
     }
 
     @Test func anInterruptedTransferResumesAndCanBeReversed() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Read", "member")
         #expect(await transfer(cluster, "a", "b", commits: false) == nil)
         #expect(await cluster.get("large") == .body(Self.large))
@@ -45,7 +45,7 @@ struct BucketTransferTests {
     }
 
     @Test func cancellingKeepsTheOldBucket() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         _ = await transfer(cluster, "a", "b", commits: false)
         #expect(await transfer(cluster, "a", "d")?.obstacles == ["It is part of another transfer."])
@@ -76,7 +76,7 @@ struct BucketTransferTests {
     }
 
     @Test func aBucketStaysWhileOthersWriteToIt() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         let rules = """
             <ReplicationConfiguration><Role>r</Role><Rule><Status>Enabled</Status><Prefix></Prefix>\
@@ -103,7 +103,7 @@ struct BucketTransferTests {
     }
 
     @Test func anUnfinishedTransferIsListed() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         #expect(await unfinished(cluster) == [])
         _ = await transfer(cluster, "a", "b", commits: false)
@@ -114,7 +114,7 @@ struct BucketTransferTests {
     }
 
     @Test func aWriteThatWasAdmittedEarlierIsRefused() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         let facts: ContainerFacts? = await cluster.run { loop, done in
             TableRead.run(loop, cluster.container()) { outcome in
@@ -136,7 +136,7 @@ struct BucketTransferTests {
     }
 
     @Test func theOldBucketStaysIfItsCopyHasGone() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         await set(TransferMark.left(bytes("b")).header, of: "a", inBucket: true, cluster)
         #expect(await transfer(cluster, "a", "b")?.obstacles.count == 1)
@@ -147,7 +147,7 @@ struct BucketTransferTests {
 
     @Test(arguments: [("X-Account-Quota-Bytes", 20_001), ("X-Account-Quota-Count-Policy-default", 2)])
     func theBucketMustFitIntoTheQuota(item: String, needed: Int) async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
         // Waits until every replica has counted the objects.
         _ = await cluster.commits {}

@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test(arguments: 0..<3) func removedMetadataOutlastsAnyNumberOfRemovals(away: Int) async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         try await put(cluster)
         try await post(cluster, ["Removed": "1", "Kept": "1"])
         cluster.nodes[(away + 1) % 3].fault = .refuses(.unreachable)
@@ -94,7 +94,7 @@ import Testing
 
     /// One replica's disk is behind, yet it replies to reads before one of those that have stored every change.
     @Test func aReplicaThatLagsDoesNotFailChangesOfMetadata() async throws {
-        let cluster = try await TestCluster(formats: .release1)
+        let cluster = try await TestCluster()
         try await put(cluster)
         cluster.nodes[0].fault = .drops { if case .readTable = $0 { false } else { true } }
         cluster.nodes[1].fault = .slow(.milliseconds(20))

@@ -55,7 +55,6 @@ struct SetLimit: SubjectChange {
         let (scope, storedName) = (subject.scope, try subject.storedName())
         let old = try node.store.ask { client in
             let map = try client.newestMap()
-            if !map.isUpgraded { try client.checkWire(.version11, know: "limits") }
             return try TrafficRules(map.settings)?.limits[scope]?[Array(storedName.utf8)]
         }
         let limit = TrafficLimit(requests: requestsPerSecond ?? old?.requests, bytes: bytesPerSecond ?? old?.bytes)

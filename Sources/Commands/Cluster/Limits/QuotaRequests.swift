@@ -39,10 +39,6 @@ struct SetQuota: SubjectChange {
         guard (size ?? objects) != nil, min(size ?? 0, objects ?? 0) >= -1 else {
             throw Fault.invalid("Send size or objects: a whole number, or -1 for none.")
         }
-        try node.store.ask { client in
-            guard kind == .bucket, try !client.map().isUpgraded else { return }
-            try client.checkWire(.version11, know: "an operator's quotas of buckets")
-        }
         let subject = LimitSubject(store: node.store, kind: kind, name: name)
         let isSet = try subject.withQuota { [size, objects] in $0.set(bytes: size, objects: objects) }
         guard isSet else { throw CommandError("there is no \(kind) \(name)") }
