@@ -64,7 +64,7 @@ struct AlertReceiverTests {
             + #""user":null,"is_plaintext":true}}"#
         let json = try JSONValue(parsing: Array(old.utf8))
         let channel = try ValueDecoder.decode(AlertChannel.self, from: json, named: "channel")
-        #expect(channel.format == nil && channel.mail?.helo == nil && channel.mail?.recipients == ["c@d"])
+        #expect(channel.kind == "mail" && channel.destination == "c@d through smtp://m")
     }
 
     @Test func theGreetingIsFullyQualified() throws {
