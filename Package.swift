@@ -529,8 +529,8 @@ let package = Package(
         tests(
             "StorageWireTests",
             [
-                "StorageWire", "Access", "Ring", nioCore, nioPosix, .product(name: "NIOEmbedded", package: "swift-nio"),
-                logging,
+                "StorageWire", "Access", "Daemon", "Ring", nioCore, nioPosix,
+                .product(name: "NIOEmbedded", package: "swift-nio"), logging,
             ]),
         tests("DeviceLogTests", ["DeviceLog", "Daemon", "Ring", nioCore, logging]),
         tests("HTTPClientTests", ["HTTPClient", "Access", "Daemon"]),

@@ -37,6 +37,23 @@ struct AuditorTests {
         #expect(condition())
     }
 
+    @Test func aPassRequestedDuringAnotherFollowsAtOnce() throws {
+        let log = try Self.open(FaultyFileSystem(seed: 1), 0)
+        let auditor = Auditor(devices: [Auditor.Device(id: 0, name: "d0", log: log)], logger: Self.logger) { _, _, _ in }
+        let control = auditor.control
+        // At one byte a second, the first pass lasts until the pace changes.
+        control.setPace(1)
+        try auditor.start()
+        Self.wait { control.status.state == .running }
+        let pass = try control.requestPass()
+        #expect(pass == 2)
+        control.setPace(0)
+        Self.wait { (try? control.outcome(ofPass: pass)) != .pending }
+        #expect(try control.outcome(ofPass: pass) == .succeeded)
+        auditor.stop()
+        log.close()
+    }
+
     @Test func damageIsCountedAndRepairIsAskedFor() throws {
         let fileSystem = FaultyFileSystem(seed: 1)
         let logs = try [UInt16(0), 1].map { try Self.open(fileSystem, $0) }

@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import NIOEmbedded
 import Testing
@@ -8,7 +9,8 @@ import Testing
 struct PassScheduleTests {
     private final class Passes: @unchecked Sendable {
         let loop = EmbeddedEventLoop()
-        lazy var schedule = PassSchedule(on: loop, interval: .seconds(30))
+        let control = WorkerControl(name: "worker", unit: .objects)
+        lazy var schedule = PassSchedule(of: control, on: loop, interval: .seconds(30))
         var underWay: [EventLoopPromise<Void>] = []
         var begun = 0
 
@@ -24,6 +26,15 @@ struct PassScheduleTests {
             underWay.removeFirst().succeed()
             loop.run()
         }
+    }
+
+    @Test func anOperatorCanRequestAPass() throws {
+        let passes = Passes()
+        passes.start()
+        _ = try passes.control.requestPass()
+        passes.loop.run()
+        #expect(passes.begun == 1)
+        passes.end()
     }
 
     @Test func theNextOneComesAfterTheInterval() {

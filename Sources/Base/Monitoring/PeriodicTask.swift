@@ -86,6 +86,7 @@ package final class PeriodicTask: Sendable {
         self.passes = passes
         self.repeated = repeated
         passes.control.onChange { repeated.hurry() }
+        passes.control.onRequest { repeated.hurry() }
     }
 
     package var control: WorkerControl { passes.control }

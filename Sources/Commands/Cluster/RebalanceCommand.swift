@@ -18,11 +18,12 @@ struct RebalanceCommand: ParsableCommand {
 
             Examples:
               ringfort rebalance status --data ./data --watch
+              ringfort rebalance wait --data ./data
               ringfort rebalance pause --data ./data
               ringfort rebalance resume --data ./data
               ringfort rebalance pace 200 --data ./data
             """,
-        subcommands: [Status.self, Pause.self, Resume.self, Pace.self])
+        subcommands: [Status.self, Wait.self, Pause.self, Resume.self, Pace.self])
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(

@@ -9,20 +9,22 @@ package import StorageWire
 struct WorkersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "workers",
-        abstract: "Show, pause and throttle the background workers of a running store.",
+        abstract: "Show, run, pause and throttle the background workers of a running store.",
         discussion: """
             Each worker has a state (idle between passes, running or paused), its progress, its rate over the last few \
             seconds, and a pace: its rate limit in units per second, or 0 for no limit. Changes persist across \
-            restarts. A change also starts the next pass of an idle worker.
+            restarts.
 
             Examples:
               ringfort workers --data ./data
+              ringfort workers run lifecycle --wait --data ./data
               ringfort workers pause auditor --data ./data
               ringfort workers resume auditor --data ./data
               ringfort workers pace auditor 100000000 --data ./data
               ringfort workers pause auditor --data ./data --all
             """,
-        subcommands: [List.self, PauseWorkers.self, ResumeWorkers.self, Pace.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Run.self, PauseWorkers.self, ResumeWorkers.self, Pace.self],
+        defaultSubcommand: List.self)
 
     /// Where a store is, and the form of the answer.
     struct StoreOptions: ParsableArguments {
@@ -55,12 +57,7 @@ struct WorkersCommand: ParsableCommand {
             let client = ClusterClient(
                 client: try NodeClient(identity: identity), node: try NodeFile.read(from: directory))
             defer { client.client.close() }
-            let map = try client.map()
-            if let name = names.first(where: { name in !map.nodes.contains { $0.name == name } }) {
-                throw CommandError(
-                    "there is no node \(name); there are \(map.nodes.map(\.name).joined(separator: ", "))")
-            }
-            let asked = map.nodes.filter { names.isEmpty || names.contains($0.name) }.map { node in
+            let asked = try WorkersCommand.nodes(named: names, in: client.map()).map { node in
                 (node, requests.map { client.client.begin($0, to: node) })
             }
             var found: [(node: String?, workers: [WorkerReport])] = []
@@ -94,6 +91,14 @@ struct WorkersCommand: ParsableCommand {
         func ask(_ requests: [StorageRequest]) throws {
             if all || !node.isEmpty { try store.askNodes(requests, named: node) } else { try store.ask(requests) }
         }
+    }
+
+    /// All nodes if `names` is empty.
+    static func nodes(named names: [String], in map: ClusterMap) throws -> [MapNode] {
+        if let name = names.first(where: { name in !map.nodes.contains { $0.name == name } }) {
+            throw CommandError("there is no node \(name); there are \(map.nodes.map(\.name).joined(separator: ", "))")
+        }
+        return map.nodes.filter { names.isEmpty || names.contains($0.name) }
     }
 
     private static func reports(in reply: StorageReply) throws -> [WorkerReport] {
@@ -153,7 +158,7 @@ struct WorkersCommand: ParsableCommand {
 
     struct ResumeWorkers: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "resume", abstract: "Resume workers. An idle worker starts its next pass.",
+            commandName: "resume", abstract: "Resume paused workers.",
             discussion: "Example: ringfort workers resume auditor --data ./data")
         @Argument(help: "The names of workers.") var names: [String]
         @OptionGroup var options: Options
@@ -166,8 +171,7 @@ struct WorkersCommand: ParsableCommand {
             commandName: "pace",
             abstract: "Set a worker's rate limit.",
             discussion: """
-                The unit depends on the worker: bytes for the auditor. 0 means no limit. An idle worker starts its \
-                next pass.
+                The unit depends on the worker: bytes for the auditor. 0 means no limit.
 
                 Examples:
                   ringfort workers pace auditor 33554432 --data ./data

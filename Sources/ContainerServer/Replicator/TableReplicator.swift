@@ -173,13 +173,13 @@ package final class TableReplicator: @unchecked Sendable {
         self.nodes = nodes
         self.eventLoop = eventLoop
         self.logger = logger
-        passes = PassSchedule(on: eventLoop, interval: interval)
+        passes = PassSchedule(of: control, on: eventLoop, interval: interval)
         self.rings = rings
         self.ringsVersion = ringsVersion
         self.now = now
         self.updates = updates
         rowCheck = RowCheck(nodes, locate: objects, settling: reclaimAfter, on: eventLoop)
-        lanes = DeviceLanes(on: eventLoop)
+        lanes = DeviceLanes(of: control, on: eventLoop)
         misplacedTables = MisplacedTables(server, nodes, control, on: eventLoop)
         reclaim = RowReclaim(server, nodes, settling: reclaimAfter, now: now, on: eventLoop)
     }
@@ -214,13 +214,12 @@ package final class TableReplicator: @unchecked Sendable {
     private func pass() -> EventLoopFuture<Void> {
         current.differingTables = 0
         current.isComplete = true
-        if lanes.isIdle { control.beginPass(total: nil) }
         let devices = server.devices
         remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
         settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
         return endingWhenHeld(lanes.run(devices) { pass($0, $1) }).map { [self] in
             current.passes += 1
-            if lanes.isIdle { control.endPass() } else { current.isComplete = false }
+            if !lanes.isIdle { current.isComplete = false }
             publish()
         }
     }
@@ -253,6 +252,7 @@ package final class TableReplicator: @unchecked Sendable {
     private func noteEnd(of device: UInt16, _ log: DeviceLog, _ version: UInt64, _ began: NIODeadline, isDrained: Bool) {
         let left = misplaced[device] ?? 0
         let isSettled = !unfinished.contains(device) && left == 0
+        if !isSettled { control.note(unfinished: "device \(device) could not be synchronized with all other replicas") }
         remainders.withLock { $0[device] = Remainder(misplacedTables: left, settledVersion: isSettled ? version : nil) }
         if !unfinished.contains(device) { log.lostRecords.noteTablesCompared() }
         // The last pass before a split still counts, so that constant splitting does not stop all purging.
@@ -412,7 +412,7 @@ package final class TableReplicator: @unchecked Sendable {
 
     private func isDue(_ place: Place, lastChange: Timestamp) -> Bool {
         let isYoung = lastChange.ticks + Self.settling > now().ticks
-        guard isYoung, leftAlone[place] ?? 0 < Self.mostLeftAlone else {
+        guard isYoung, !control.isAwaited, leftAlone[place] ?? 0 < Self.mostLeftAlone else {
             leftAlone[place] = nil
             return true
         }

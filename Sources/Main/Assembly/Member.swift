@@ -199,6 +199,7 @@ final class Member: Sendable {
             try UserService(store: directory.users(identity), map: self.map)
         } stop: { $0.close() }
         LostObjectService.serve(on: calls.own, storage: storage, hasher: rings.now.hasher, group: process.group)
+        WorkerPass.serve(on: calls.own, workers: storage.registry)
         let readiness = ReadinessService(context, workers: process.workers, logger: logger) {
             [handler = storage.handler] in handler.status()
         }

@@ -69,10 +69,12 @@ package final class Auditor: Sendable {
         self.repair = repair
         control = WorkerControl(name: "auditor", unit: .bytes, pace: usualPace)
         use(devices)
-        control.onChange { [weak self] in
+        let hurry: @Sendable () -> Void = { [weak self] in
             self?.isRequested.store(true, ordering: .relaxed)
             self?.changed.change()
         }
+        control.onChange(hurry)
+        control.onRequest(hurry)
     }
 
     /// Other devices are read from now on.

@@ -70,7 +70,7 @@ package final class Expirer: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.logger = logger
         self.interval = interval
-        passes = PassSchedule(on: eventLoop, interval: interval)
+        passes = PassSchedule(of: control, on: eventLoop, interval: interval)
         self.now = now
         places = Places(rings: rings, rowTarget: rowTarget, replicas: replicas)
     }

@@ -95,8 +95,8 @@ package final class ObjectReplicator: @unchecked Sendable {
         self.server = server
         self.eventLoop = eventLoop
         self.logger = logger
-        passes = PassSchedule(on: eventLoop, interval: interval)
-        lanes = DeviceLanes(on: eventLoop)
+        passes = PassSchedule(of: control, on: eventLoop, interval: interval)
+        lanes = DeviceLanes(of: control, on: eventLoop)
         self.rings = rings
         self.ringsVersion = ringsVersion
         fetcher = ObjectFetcher(
@@ -148,7 +148,6 @@ package final class ObjectReplicator: @unchecked Sendable {
         current.differingPartitions = 0
         current.misplacedObjects = 0
         current.isComplete = true
-        if lanes.isIdle { control.beginPass(total: nil) }
         shortSpaces = Set(rings().keys.filter(lacksDevices))
         let devices = server.devices
         remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
@@ -156,7 +155,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         return lanes.run(devices) { pass($0, $1) }.map { [self] in
             current.passes += 1
             fetcher.reconstructor?.endPass()
-            if lanes.isIdle { control.endPass() } else { current.isComplete = false }
+            if !lanes.isIdle { current.isComplete = false }
             publish()
         }
     }
@@ -170,6 +169,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         return plan(device, log, rings).flatMap { [self] in run($0, device, log, version) }.map { [self] in
             guard server.devices[device] === log else { return }
             let isDone = !unfinished.contains(device)
+            if !isDone { control.note(unfinished: "device \(device) could not be synchronized with all other replicas") }
             remainders.withLock { $0[device, default: Remainder()].settledVersion = isDone ? version : nil }
             settled.withLock { $0[device] = isDone ? (version, began) : nil }
             guard isDone, !wasShort, shortSpaces.isEmpty, log.lostRecords.mayLackObjects else { return }

@@ -45,8 +45,9 @@ package final class Updater: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.logger = logger
         control = WorkerControl(name: "updater", unit: .objects)
-        lanes = DeviceLanes(on: eventLoop)
+        lanes = DeviceLanes(of: control, on: eventLoop)
         places = RestartRepair.Places(rowTarget: rowTarget, replicas: replicas)
+        control.onRequest { [weak self] in eventLoop.execute { [weak self] in self?.sendPending() } }
     }
 
     /// - Returns: done when the writes that the last end cut off are seen to, or have taken `restartPatience`: who reads before may see a write
@@ -106,19 +107,21 @@ package final class Updater: @unchecked Sendable {
     private func sendPending() {
         guard task != nil else { return }
         repairNewDevices()
-        if lanes.isIdle { control.beginPass(total: nil) }
-        lanes.run(server.devices) { device, log in
+        _ = lanes.run(server.devices) { device, log in
             let done = eventLoop.makePromise(of: Void.self)
             sendPending(of: device, log, done)
             return done.futureResult
-        }.whenSuccess { [self] in if lanes.isIdle { control.endPass() } }
+        }
     }
 
     private func sendPending(of device: UInt16, _ log: DeviceLog, _ done: EventLoopPromise<Void>) {
         let isRepaired = repairs[device]?.log === log && repairs[device]?.isDone == true
         let began = isRepaired && server.rowsWithoutRoom.load(ordering: .acquiring) == 0 ? eventLoop.now : nil
         log.workers.run(on: eventLoop, as: .repair) { try log.pendingUpdates(limit: Self.batch) }.assumeIsolated().whenComplete { [self] result in
-            guard let pending = try? result.get() else { return done.succeed() }
+            guard let pending = try? result.get() else {
+                control.note(unfinished: "the pending listing updates of device \(device) cannot be read")
+                return done.succeed()
+            }
             let steps = pending.map { Item(log: log, id: $0.id, payload: $0.payload) }.parts(of: Self.width)
             var isEverythingTaken = true
             BoundedTasks.run(
@@ -129,7 +132,10 @@ package final class Updater: @unchecked Sendable {
                     if $0.contains(false) { isEverythingTaken = false }
                 }.nonisolated()
             }.assumeIsolated().whenSuccess { [self] in
-                guard isEverythingTaken else { return done.succeed() }
+                guard isEverythingTaken else {
+                    control.note(unfinished: "device \(device) still has listing updates for other devices")
+                    return done.succeed()
+                }
                 guard pending.count < Self.batch else { return sendPending(of: device, log, done) }
                 if let began, repairs[device]?.log === log { settled.withLock { $0[device] = began } }
                 done.succeed()

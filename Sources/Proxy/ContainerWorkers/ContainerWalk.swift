@@ -39,7 +39,7 @@ final class ContainerWalk: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.interval = interval
         self.source = source
-        passes = PassSchedule(on: eventLoop, interval: interval)
+        passes = PassSchedule(of: control, on: eventLoop, interval: interval)
         loop = ProxyLoop(
             eventLoop: eventLoop, cluster: source.cluster(), timestamps: timestamps, workers: workers,
             limits: source.limits)
@@ -57,8 +57,8 @@ final class ContainerWalk: @unchecked Sendable {
     func start(if isWanted: @escaping () -> Bool = { true }, _ visit: @escaping Visit) {
         self.visit = visit
         passes.start(after: interval) { [self] in
-            guard isWanted() else { return done }
             control.beginPass(total: nil)
+            guard isWanted() else { return done.map { [control] in control.endPass() } }
             let devices = source.devices().sorted()
             return BoundedTasks.run(devices.count, width: 1, on: eventLoop) { [self] in
                 visitContainers(of: devices[$0], from: HashRange.all.first)

@@ -1,3 +1,4 @@
+package import Daemon
 package import NIOCore
 
 /// When a background worker makes its passes: some time after the last one, and at once when somebody asks.
@@ -14,10 +15,13 @@ package final class PassSchedule: @unchecked Sendable {
     /// No pass begins any more.
     package private(set) var isStopped = false
 
-    /// - Parameter interval: from the end of a pass to the next one.
-    package init(on eventLoop: any EventLoop, interval: TimeAmount) {
+    /// - Parameters:
+    ///   - control: through which operators request passes.
+    ///   - interval: from the end of a pass to the next one.
+    package init(of control: WorkerControl, on eventLoop: any EventLoop, interval: TimeAmount) {
         self.eventLoop = eventLoop
         self.interval = interval
+        control.onRequest { [weak self] in _ = self?.run() }
     }
 
     /// On the event loop.

@@ -34,7 +34,7 @@ REVERSIBLE = {
     "policy": "create",
     "project": "create encryption",
     "quota": "set",
-    "rebalance": "pace pause resume",
+    "rebalance": "pace pause resume wait",
     "remote": "add remove",
     "ring": "add create dispersion lookup rebalance remove set-min-part-hours set-overload set-replicas set-weight "
     "validate",
@@ -50,7 +50,7 @@ REVERSIBLE = {
     "volume": "export export-request rewind usage",
     "volume backup": "attach detach",
     "volume backup-target": "add remove",
-    "workers": "pace pause resume",
+    "workers": "pace pause resume run",
 }
 
 

@@ -22,6 +22,7 @@ package final class WorkerControl: Sendable {
     private let progress: Mutex<WorkerProgress>
     private let wakeup = Wakeup()
     private let observer = Mutex<(@Sendable () -> Void)?>(nil)
+    private let starter = Mutex<(@Sendable () -> Void)?>(nil)
 
     /// Longest text of an error or an activity that is kept, in characters.
     private static let maximumText = 240
@@ -89,6 +90,34 @@ package final class WorkerControl: Sendable {
         change(to: settings)
     }
 
+    /// Starts a pass now, or after the current one. Returns its number, for `outcome(ofPass:)`.
+    package func requestPass() throws(PassRefusal) -> Int {
+        guard starter.withLock({ $0 != nil }) else { throw .notOnRequest }
+        let pass = try progress.withLock { progress throws(PassRefusal) in
+            if progress.isStopped { throw .stopped }
+            if progress.settings.isPaused { throw .paused }
+            return progress.passes.request()
+        }
+        startPass()
+        return pass
+    }
+
+    /// Never blocks.
+    package func outcome(ofPass pass: Int) throws(PassRefusal) -> PassOutcome {
+        try progress.withLock { progress throws(PassRefusal) in
+            // A stop cuts the pass short.
+            if progress.isStopped { throw .stopped }
+            let outcome = progress.passes.outcome(of: pass)
+            if outcome == .pending, progress.settings.isPaused { throw .paused }
+            return outcome
+        }
+    }
+
+    private func startPass() {
+        wakeup.change()
+        starter.withLock { $0 }?()
+    }
+
     /// For good: the process ends. Whoever waits in `advance` or `rest` returns at once.
     package func stop() {
         progress.withLock { $0.stop() }
@@ -116,6 +145,7 @@ package final class WorkerControl: Sendable {
         let time = wallClock.seconds
         progress.withLock { $0.endPass(at: time) }
         noteChanges()
+        if progress.withLock({ $0.passes.isDue }) { startPass() }
     }
 
     private func noteChanges() {
@@ -132,11 +162,20 @@ package final class WorkerControl: Sendable {
         progress.withLock { $0.note(error: String(error.prefix(Self.maximumText))) }
     }
 
+    /// The pass leaves work for a later one. That is no error, but it fails the pass for those who wait for it.
+    package func note(unfinished reason: String) { progress.withLock { $0.passes.note(problem: reason) } }
+
     /// The last error is over.
     package func noteRecovery() { progress.withLock { $0.lastError = "" } }
 
     /// For a worker that does not wait in `rest`: `observer` is called after each change by an operator.
     package func onChange(_ observer: @escaping @Sendable () -> Void) { self.observer.withLock { $0 = observer } }
+
+    /// Lets operators request passes. `starter` is called on any thread, and again at the end of a pass that was in the way.
+    package func onRequest(_ starter: @escaping @Sendable () -> Void) { self.starter.withLock { $0 = starter } }
+
+    /// Whether an operator waits for a pass, which should then put nothing off.
+    package var isAwaited: Bool { progress.withLock { $0.passes.isAwaited } }
 
     /// Notes that `amount` more is done, and tells what comes next. Never blocks.
     ///

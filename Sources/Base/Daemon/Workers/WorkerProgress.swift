@@ -30,6 +30,7 @@ struct WorkerProgress: Sendable {
     private(set) var lastPass: Int64?
     /// Changes by the operator up to the end of the last pass: those do not begin another one.
     var changesSeen: UInt64 = 0
+    var passes = PassLedger()
     private var meter = RateMeter()
     /// Before it nothing more may be done.
     private var due: UInt64 = 0
@@ -44,6 +45,7 @@ struct WorkerProgress: Sendable {
 
     mutating func beginPass(total: Int64?, now: UInt64) {
         isInPass = true
+        passes.begin()
         done = 0
         self.total = total
         meter = RateMeter()
@@ -52,6 +54,7 @@ struct WorkerProgress: Sendable {
 
     mutating func endPass(at time: Int64) {
         isInPass = false
+        passes.end()
         total = done
         activity = ""
         lastPass = time
@@ -64,6 +67,7 @@ struct WorkerProgress: Sendable {
     mutating func note(error: String) {
         errors += 1
         lastError = error
+        passes.note(problem: error)
     }
 
     mutating func stop() { isStopped = true }

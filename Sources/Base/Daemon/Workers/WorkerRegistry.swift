@@ -68,6 +68,12 @@ package final class WorkerRegistry: Sendable {
     /// In the order of their names.
     package var statuses: [WorkerStatus] { all.map(\.status) }
 
+    package func worker(named name: String) throws(WorkerRegistryError) -> WorkerControl {
+        let workers = state.withLock { $0.workers }
+        guard let worker = workers[name] else { throw .unknown(name: name, known: workers.keys.sorted()) }
+        return worker
+    }
+
     /// Blocks until the change is durable; it then holds for this process and the next ones.
     @discardableResult
     package func change(_ name: String, _ change: WorkerChange) throws(WorkerRegistryError) -> WorkerStatus {

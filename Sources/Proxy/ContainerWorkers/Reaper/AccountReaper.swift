@@ -47,7 +47,7 @@ package final class AccountReaper: @unchecked Sendable {
         self.interval = interval
         self.delay = delay
         self.source = source
-        passes = PassSchedule(on: eventLoop, interval: interval)
+        passes = PassSchedule(of: control, on: eventLoop, interval: interval)
         loop = ProxyLoop(
             eventLoop: eventLoop, cluster: source.cluster(), timestamps: timestamps, workers: workers,
             limits: source.limits)
