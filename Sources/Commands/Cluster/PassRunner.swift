@@ -35,9 +35,12 @@ struct PassRunner {
         try start(worker, on: nodes).compactMap { pending in
             while true {
                 let pass = try ask(pending.node, WorkerPass.Request(worker: worker, pass: pending.number))
-                guard pass.state == .pending else { return pass.reason.map { "\(worker) on \(pending.node.name): \($0)" } }
+                guard pass.state == .pending else {
+                    return pass.reason.map { "\(worker) on \(pending.node.name): \($0)" }
+                }
                 guard !isLate else {
-                    throw CommandError("\(worker) on \(pending.node.name): the pass has not ended in time, and continues")
+                    throw CommandError(
+                        "\(worker) on \(pending.node.name): the pass has not ended in time, and continues")
                 }
                 pause()
             }

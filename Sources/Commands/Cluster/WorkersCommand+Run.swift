@@ -57,7 +57,8 @@ extension WorkersCommand {
 
         private func chosen(from map: ClusterMap) throws -> [MapNode] {
             if options.all || !options.node.isEmpty { return try WorkersCommand.nodes(named: options.node, in: map) }
-            guard let id = try MemberFile.open(ClusterDirectory(options.store.data))?.node, let node = map.node(id) else {
+            guard let id = try MemberFile.open(ClusterDirectory(options.store.data))?.node, let node = map.node(id)
+            else {
                 throw CommandError("\(options.store.data) is not the directory of a node")
             }
             return [node]
