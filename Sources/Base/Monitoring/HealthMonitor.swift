@@ -16,6 +16,8 @@ package final class HealthMonitor: Sendable {
         var runs: [String: RepeatedWork] = [:]
         var tasks: [String: PeriodicTask] = [:]
         var publisher: RepeatedWork?
+        /// The checks that the current refresh waits for, each with whether it has begun a run since.
+        var awaited: [String: Bool]?
     }
 
     private struct Published {
@@ -33,6 +35,8 @@ package final class HealthMonitor: Sendable {
     private let published = Mutex(Published())
     private let outageReason = Mutex<String?>(nil)
     private let stopping = Atomic(false)
+    /// A worker whose passes run all checks at once, and only on request.
+    private let refresh = WorkerControl(name: "health-refresh", unit: .objects)
 
     /// - Parameters:
     ///   - show: adds workers to `ringfort workers`.
@@ -50,10 +54,12 @@ package final class HealthMonitor: Sendable {
         }
         publish()
         let publisher = try RepeatedWork { [self] in
-            publish()
+            publishAndRefresh()
             return .seconds(1)
         }
         state.withLock { $0.publisher = publisher }
+        refresh.onRequest { publisher.hurry() }
+        show([refresh])
         try add([HealthCheck.workers { [self] in state.withLock { Array($0.tasks.values) } }])
     }
 
@@ -87,9 +93,16 @@ package final class HealthMonitor: Sendable {
         for check in checks {
             state.withLock { $0.board.add(check) }
             let run = try RepeatedWork { [self] in
-                state.withLock { $0.board.begin(check.name, now: .now) }
+                state.withLock { state in
+                    state.board.begin(check.name, now: .now)
+                    if state.awaited?[check.name] != nil { state.awaited?[check.name] = true }
+                }
                 let outcome = check.run()
-                state.withLock { $0.board.end(check.name, with: outcome, now: .now) }
+                state.withLock { state in
+                    state.board.end(check.name, with: outcome, now: .now)
+                    if state.awaited?[check.name] == true { state.awaited?[check.name] = nil }
+                    return state.awaited?.isEmpty == true ? state.publisher : nil
+                }?.hurry()
                 return check.interval
             }
             let isOpen = state.withLock { state in
@@ -104,6 +117,7 @@ package final class HealthMonitor: Sendable {
         for check in checks {
             let run = state.withLock { state in
                 state.board.remove(check.name)
+                state.awaited?[check.name] = nil
                 return state.runs.removeValue(forKey: check.name)
             }
             run?.cancel()
@@ -151,6 +165,23 @@ package final class HealthMonitor: Sendable {
             return Array(state.runs.values) + [publisher].compactMap { $0 }
         }
         for run in runs { run.cancel() }
+    }
+
+    /// Ends a refresh only after its results have been written.
+    private func publishAndRefresh() {
+        let (isIdle, hasEnded) = state.withLock { ($0.awaited == nil, $0.awaited?.isEmpty == true) }
+        publish()
+        if hasEnded {
+            state.withLock { $0.awaited = nil }
+            refresh.endPass()
+        } else if isIdle, refresh.isAwaited {
+            refresh.beginPass(total: nil)
+            let runs = state.withLock { state in
+                state.awaited = state.runs.mapValues { _ in false }
+                return state.runs.values
+            }
+            for run in runs { run.hurry() }
+        }
     }
 
     private func publish() {

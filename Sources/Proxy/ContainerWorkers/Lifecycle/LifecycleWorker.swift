@@ -8,7 +8,7 @@ package import StorageWire
 /// Deletes what the owners of buckets want to go by itself: objects and versions of a certain age, marks of deletion that nothing is behind, uploads in parts that never ended.
 /// And it moves objects to other storage policies.
 ///
-/// A bucket is gone through once a day, and when its rules have changed. Each shard is done by a node that has it.
+/// A bucket is gone through once a day, when its rules have changed, and on request. Each shard is done by a node that has it.
 package final class LifecycleWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
@@ -130,10 +130,11 @@ package final class LifecycleWorker: @unchecked Sendable {
         let now = loop.timestamps.trustedSeconds
         let day = loop.settings?.lifecycleDay ?? LifecycleRules.day
         guard let head = state.head, let text = head.storedItem(Self.item),
-            done[bucket.shareHash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
+            done[bucket.shareHash].map({ $0.day != now / day || $0.rules != text || control.isAwaited }) ?? true,
+            var rules = head.lifecycle
         else { return walk.eventLoop.makeSucceededVoidFuture() }
         let began = walk.eventLoop.now
-        if let known = denied[bucket.shareHash], known.rules == text, began < known.until {
+        if let known = denied[bucket.shareHash], known.rules == text, began < known.until, !control.isAwaited {
             walk.note(known.denial, bucket)
             return walk.eventLoop.makeSucceededVoidFuture()
         }

@@ -65,7 +65,9 @@ package final class UploadSweeper: @unchecked Sendable {
     private func sweep(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         guard let head = state.head else { return eventLoop.makeSucceededVoidFuture() }
         let began = eventLoop.now
-        if let memory = swept[container.shareHash], memory.change == state.lastChange || began < memory.rest {
+        if let memory = swept[container.shareHash], !control.isAwaited,
+            memory.change == state.lastChange || began < memory.rest
+        {
             return eventLoop.makeSucceededVoidFuture()
         }
         control.note(activity: "comparing \(container.path)")
