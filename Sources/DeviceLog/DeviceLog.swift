@@ -19,7 +19,7 @@ package final class DeviceLog: Sendable {
     let blobs: BlobFiles
     /// See `shareTwin`.
     let recentTwins = Mutex<[ObjectKey: [ObjectKey]]>([:])
-    /// Whether `device.json` is known to have that format durably.
+    /// Whether `device.json` is known to allow packed bodies, durably.
     let hasPackingFormat = Mutex(false)
     let reader: RecordReader
     let queue: WriteQueue

@@ -5,7 +5,6 @@ import Testing
 
 @testable import Alerts
 
-
 struct AlertReceiverTests {
     private let origin = AlertMessage.Origin(clusterID: "cluster", node: "node1", time: 1_800_000_000)
 

@@ -6,7 +6,6 @@ import Testing
 
 @testable import Diagnostics
 
-
 struct UpgradeStatusTests {
     private let nodes = [("new", "\(FormatLevel.current).1"), ("old", "1.0.0"), ("down", "")].map { name, version in
         var view = NodeView(

@@ -1,6 +1,7 @@
 /// The v1 users: a small text file that the command line edits and every proxy reads.
 ///
 ///     ringfort-users 8
+///     log 5d0e...
 ///     test:tester .admin 1f0c... 170000000000000 170000000000000 <sealed key>
 ///     test:gone removed 90be... 170000000000000 170000100000000 <sealed nothing>
 ///
