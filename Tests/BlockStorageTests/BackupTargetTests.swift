@@ -68,6 +68,10 @@ struct BackupTargetTests {
         #expect([0, 99, 100].map(endpoint.lockDate) == [500, 500, 600])
         #expect(try RemoteEndpoint(endpoint.json.with([JSONMember("api", "s3/2")])) == endpoint)
         #expect(try RemoteEndpoint(endpoint.json) == endpoint)
+        // Taken for absent, these would turn the encryption off and allow writes.
+        for damaged in [endpoint.json.adding(["key": "not a key"]), endpoint.json.adding(["read_only": "yes"])] {
+            #expect(throws: BackupError.self) { try RemoteEndpoint(damaged) }
+        }
     }
 
     @Test func backupsAreVerifiedTogetherAndOnceAfterARepair() {

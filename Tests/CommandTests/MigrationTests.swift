@@ -146,7 +146,7 @@ struct MigrationTests {
             """,
         ]
         return try MinIOIdentities(exportedBy: accessKey, now: ObjectTime(seconds: 1_700_000_000)) { key in
-            .fields(["expiration": key == "K6" ? .string("2033-05-18T03:33:20Z") : nil])
+            JSONValue(omittingNil: ["expiration": key == "K6" ? "2033-05-18T03:33:20Z" : nil])
         } file: { path in
             files.first { path == "iam-assets/\($0.key).json" }.map { Array($0.value.utf8) }
         }

@@ -33,11 +33,8 @@ struct AcceptLossCommand: ParsableCommand {
         if !store.json {
             for line in reports.flatMap(\.lines) { print(line) }
         } else if (try? outcome.get()) != nil || !discarded.isEmpty || !reports.isEmpty {
-            let members = [
-                JSONMember("discarded", .array(discarded.map { .string($0) })),
-                JSONMember("buckets", .array(reports.map(\.json))),
-            ]
-            print(JSONValue.object(members).text)
+            let result = JSONValue(fields: ["discarded": discarded, "buckets": reports.map(\.json)])
+            print(result.text)
         }
         try outcome.get()
         if !store.json { print("Accepted the loss on \(device).") }

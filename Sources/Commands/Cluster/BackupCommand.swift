@@ -43,9 +43,9 @@ struct BackupCommand: ParsableCommand {
             if let file, file != "-" {
                 try export.write(toFile: file)
                 let text = "Wrote \(file). Keep it off this machine, and as safe as a password."
-                print(json ? JSONValue.object([JSONMember("file", .string(file))]).text : text)
+                print(json ? JSONValue(fields: ["file": file]).text : text)
             } else {
-                let line = json ? JSONValue.object([JSONMember("key", .string(export.key.text))]).text : export.key.text
+                let line = json ? JSONValue(fields: ["key": export.key.text]).text : export.key.text
                 let length = line.utf8.count + 1
                 guard write(STDOUT_FILENO, line + "\n", length) == length else {
                     throw CommandError("cannot print the key: \(CommandError.systemText(errno))")
@@ -93,14 +93,12 @@ struct BackupCommand: ParsableCommand {
                 return
             }
             let names = try backup.write(toFile: file, replacing: force)
-            let members = [
-                JSONMember("file", .string(file)), JSONMember("contents", .array(names.map { .string($0) })),
-            ]
+            let result = JSONValue(fields: ["file": file, "contents": names])
             let hasServices = names.contains { $0.hasPrefix("cloud/") }
             let services = hasServices ? " and the services' data" : " (no OpenStack services run on this node)"
             let text =
                 "Wrote \(file) with the cluster's secrets, users and map\(services). Keep it as safe as a password."
-            print(json ? JSONValue.object(members).text : text)
+            print(json ? result.text : text)
         }
     }
 
@@ -154,12 +152,11 @@ struct BackupCommand: ParsableCommand {
             )
             restore.liftsRevocations = liftRevocations
             let outcome = try restore.run(from: input)
-            let members = [
-                JSONMember("restored", .bool(true)), JSONMember("whole_node", .bool(outcome.isWholeNode)),
-                JSONMember("services", .bool(outcome.hasServices)),
-                JSONMember("previous_cloud", outcome.previousCloud.map { .string($0) } ?? .null),
-            ]
-            guard !json else { return print(JSONValue.object(members).text) }
+            let result = JSONValue(fields: [
+                "restored": true, "whole_node": outcome.isWholeNode, "services": outcome.hasServices,
+                "previous_cloud": outcome.previousCloud,
+            ])
+            guard !json else { return print(result.text) }
             let subject = outcome.isWholeNode ? "the node" : "the users"
             print("Restored \(subject)\(outcome.hasServices ? " and the services' data" : "").")
             if let previous = outcome.previousCloud { print("The previous service data is in \(previous).") }

@@ -148,11 +148,11 @@ struct EncryptionReport {
         JSONValue(fields: [
             "encryption": map.encryptsLinks ? "on" : "off", "map_version": map.version,
             "nodes": map.nodes.map { node in
-                        JSONValue(fields: [
-                            "name": node.name, "reachable": versions[node.id] != nil, "map_version": versions[node.id],
-                            "takes_clear_links": inTheClear[node.id] != nil,
-                        ])
-                    },
+                JSONValue(fields: [
+                    "name": node.name, "reachable": versions[node.id] != nil, "map_version": versions[node.id],
+                    "takes_clear_links": inTheClear[node.id] != nil,
+                ])
+            },
         ])
     }
 

@@ -63,12 +63,10 @@ struct ReadyCommand: ParsableCommand {
 
     private func report(_ readiness: NodeReadiness) throws {
         if options.json {
-            let value = JSONValue.object([
-                JSONMember("ready", .bool(readiness.reason == nil)),
-                JSONMember("reason", readiness.reason.map { .string($0) } ?? .null),
-                JSONMember("stoppable", .bool(readiness.isStoppable)),
+            let value = JSONValue(fields: [
+                "ready": readiness.reason == nil, "reason": readiness.reason, "stoppable": readiness.isStoppable,
             ])
-            print(String(decoding: value.encoded, as: UTF8.self))
+            print(value.text)
         } else if !stoppable {
             print(readiness.reason.map { "The node is not ready: \($0)." } ?? "The node is ready.")
         } else if readiness.isStoppable {

@@ -29,7 +29,7 @@ enum BucketCommand {
             do { try settings.apply(to: bucket, quota) } catch {
                 throw CommandError("the bucket \(bucket.name) was created, but not configured: \(error)")
             }
-            access.show(.fields(["name": .string(bucket.name)]), or: "Created the bucket \(bucket.name).")
+            access.show(JSONValue(fields: ["name": bucket.name]), or: "Created the bucket \(bucket.name).")
         }
     }
 
@@ -43,7 +43,7 @@ enum BucketCommand {
         func run(_ client: S3Client) throws {
             try confirmation.ask("Delete the bucket \(name.bucket), with its settings?")
             try Bucket(name, client).delete()
-            access.show(.fields(["name": .string(name.bucket)]), or: "Deleted the bucket \(name.bucket).")
+            access.show(JSONValue(fields: ["name": name.bucket]), or: "Deleted the bucket \(name.bucket).")
         }
     }
 
@@ -156,7 +156,7 @@ enum BucketCommand {
             text +=
                 "\(totals.present) already here, \(delete ? "\(totals.deleted) deleted, " : "")\(totals.failed) failed."
             if totals.leftover > 0, !delete { text += " The source no longer has \(totals.leftover); see --delete." }
-            access.show(.object(totals.members), or: text)
+            access.show(totals.json, or: text)
             if totals.failed > 0 { throw ExitCode.failure }
         }
     }
@@ -215,20 +215,18 @@ enum BucketCommand {
         }
         try BucketConfiguration.ifReadable {
             let rules = try configuration.lifecycle().jsonRules
-            let value: JSONValue? = rules.isEmpty ? nil : .fields(["Rules": .array(rules)])
+            let value: JSONValue? = rules.isEmpty ? nil : JSONValue(fields: ["Rules": rules])
             add("Lifecycle", value?.text, value)
         }
         try BucketConfiguration.ifReadable {
             guard let lock = try configuration.lock() else { return add("Lock", nil, nil) }
             let text = (lock.mode ?? "on") + (lock.days.map { " for \($0) day(s)" } ?? "")
-            add(
-                "Lock", text,
-                .fields(["mode": lock.mode.map(JSONValue.string), "days": lock.days.map(JSONValue.integer)]))
+            add("Lock", text, JSONValue(omittingNil: ["mode": lock.mode, "days": lock.days]))
         }
         try BucketConfiguration.ifReadable {
             guard let encryption = try configuration.encryption() else { return add("Encryption", nil, nil) }
             let (algorithm, key) = (encryption.algorithm, encryption.kmsKey)
-            let value = JSONValue.fields(["algorithm": .string(algorithm), "kms_key": key.map(JSONValue.string)])
+            let value = JSONValue(omittingNil: ["algorithm": algorithm, "kms_key": key])
             add("Encryption", key.map { "\(algorithm) with the key \($0)" } ?? algorithm, value)
         }
         try BucketConfiguration.ifReadable {

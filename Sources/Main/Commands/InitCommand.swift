@@ -246,13 +246,11 @@ struct InitCommand: ParsableCommand {
         let storeURL = store["AWS_ENDPOINT_URL"]
         let runsServers = health.hypervisor?.ready == true
         guard !json else {
-            let members = [
-                JSONMember("started", .bool(wasStarted)), JSONMember("data", .string(directory.path)),
-                JSONMember("url", storeURL.map(JSONValue.string) ?? .null),
-                JSONMember("dashboard", dashboard.map(JSONValue.string) ?? .null),
-                JSONMember("hypervisor", .bool(runsServers)),
-            ]
-            return print(JSONValue.object(members).text)
+            let result = JSONValue(fields: [
+                "started": wasStarted, "data": directory.path, "url": storeURL, "dashboard": dashboard,
+                "hypervisor": runsServers,
+            ])
+            return print(result.text)
         }
         print(wasStarted ? "Ringfort is running." : "Ringfort is running; nothing had to change.")
         if let dashboard {

@@ -92,29 +92,26 @@ final class StoreAdministration: ServiceAssembly {
                     "id": .integer(device.id), "name": .string(device.name),
                     "state": view.status == nil ? "unreachable" : "missing",
                 ]
-                let used = report.map { JSONValue.integer(Int($0.totalBytes - $0.freeBytes)) } ?? .null
-                return (report?.json ?? absent).with([
-                    JSONMember("node", .string(view.node.name)), JSONMember("used_bytes", used),
-                ])
+                let used = report.map { $0.totalBytes - $0.freeBytes }
+                return (report?.json ?? absent).adding(["node": view.node.name, "used_bytes": used])
             }
         }
         let capacity = Capacity(map: map, nodes: nodes, localNode: context.nodeID, directory: directory)
-        let used = [
-            JSONMember("usable_used_bytes", .integer(Int(capacity.usableTotal - capacity.usableFree))),
-            JSONMember("raw_used_bytes", .integer(Int(capacity.rawTotal - capacity.rawFree))),
-        ]
+        let usage = capacity.json.adding([
+            "usable_used_bytes": capacity.usableTotal - capacity.usableFree,
+            "raw_used_bytes": capacity.rawTotal - capacity.rawFree,
+        ])
         let cloud = context.machine.health.report
         let states = nodes.map { view in
-            view.json.with([
-                JSONMember("state", .string(view.standing == nil ? "unreachable" : view.node.stateText)),
-                JSONMember("maintenance", .bool(view.node.isInMaintenance)),
-                JSONMember("duties", .array(Self.duties(of: view.node, cloud).map { .string($0) })),
+            view.json.adding([
+                "state": view.standing == nil ? "unreachable" : view.node.stateText,
+                "maintenance": view.node.isInMaintenance, "duties": Self.duties(of: view.node, cloud),
             ])
         }
         return [
             "health": findings.contains(where: \.isProblem) ? "problem" : "healthy",
             "map_version": .integer(Int(map.version)),
-            "capacity": capacity.json.with(used), "nodes": .array(states), "devices": .array(devices),
+            "capacity": usage, "nodes": .array(states), "devices": .array(devices),
             "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.stored)),
             "cloud_facts": cloud.json["cloud_facts"] ?? .null,
         ]
@@ -134,7 +131,7 @@ final class StoreAdministration: ServiceAssembly {
 
     private func rebalance(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
         let report = RebalanceReport(map, statuses: try client.statuses(map), workers: try client.workers(map))
-        return report.json.with([JSONMember("summary", .string(report.summary))])
+        return report.json.adding(["summary": report.summary])
     }
 
     private func workers(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {

@@ -36,10 +36,7 @@ struct VolumeUsageCommand: ParsableCommand {
         let objects = ClusterDiskStore(proxy.loop, on: proxy.eventLoop, policy: chosen.index, retryingFor: .seconds(10))
         let usage = try DiskLibrary(store: objects).usage()
         guard store.json else { return print("\(chosen.name): \(usage.objects) objects, \(usage.bytes) bytes") }
-        let members = [
-            JSONMember("policy", .string(chosen.name)), JSONMember("objects", .integer(usage.objects)),
-            JSONMember("bytes", .integer(usage.bytes)),
-        ]
-        print(String(decoding: JSONValue.object(members).encoded, as: UTF8.self))
+        let result = JSONValue(fields: ["policy": chosen.name, "objects": usage.objects, "bytes": usage.bytes])
+        print(result.text)
     }
 }

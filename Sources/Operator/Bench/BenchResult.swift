@@ -68,14 +68,12 @@ struct BenchResult {
         let latencies = fractions.map { name, fraction in
             JSONMember(name, tally.milliseconds(at: fraction).map(Self.rounded) ?? .null)
         }
-        return .object([
-            JSONMember("load", .string(load.kind.rawValue)), JSONMember("operation", .string(operation.rawValue)),
-            JSONMember("size", .integer(load.size)), JSONMember("concurrency", .integer(load.concurrency)),
-            JSONMember("objects", .integer(load.objects)), JSONMember("seconds", .number(seconds)),
-            JSONMember("requests", .integer(tally.count)), JSONMember("requests_per_second", Self.rounded(rate)),
-            JSONMember("bytes_per_second", Self.rounded(rate * Double(load.size))),
-            JSONMember("latency_ms", .object(latencies)), JSONMember("errors", .integer(tally.errorCount)),
-            JSONMember("error_kinds", .object(errors.map { JSONMember($0.key, .integer($0.value)) })),
+        return JSONValue(fields: [
+            "load": load.kind.rawValue, "operation": operation.rawValue, "size": load.size,
+            "concurrency": load.concurrency, "objects": load.objects, "seconds": seconds, "requests": tally.count,
+            "requests_per_second": Self.rounded(rate), "bytes_per_second": Self.rounded(rate * Double(load.size)),
+            "latency_ms": JSONValue.object(latencies), "errors": tally.errorCount,
+            "error_kinds": JSONValue.object(errors.map { JSONMember($0.key, .integer($0.value)) }),
         ])
     }
 

@@ -45,12 +45,11 @@ extension BenchRun {
         }
         progress.clear()
         if json {
-            let members = [
-                JSONMember("endpoint", .string(endpoint.url)), JSONMember("bucket", .string(bucket)),
-                JSONMember("results", .array(results.map(\.json))), JSONMember("interrupted", .bool(isInterrupted)),
-                JSONMember("cleaned_up", .bool(isClean)), JSONMember("failures", .array(failures.map { .string($0) })),
-            ]
-            print(JSONValue.object(members).text)
+            let result = JSONValue(fields: [
+                "endpoint": endpoint.url, "bucket": bucket, "results": results.map(\.json),
+                "interrupted": isInterrupted, "cleaned_up": isClean, "failures": failures,
+            ])
+            print(result.text)
         }
         Terminal.flush()
         let errors = results.reduce(0) { $0 + $1.tally.errorCount }

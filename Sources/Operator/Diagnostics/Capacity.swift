@@ -98,13 +98,9 @@ package struct Capacity {
     }
 
     package var json: JSONValue {
-        .object([
-            JSONMember("policy", .string(policy)), JSONMember("replicas", .number(replicas)),
-            JSONMember("usable_total_bytes", .integer(Int(usableTotal))),
-            JSONMember("usable_free_bytes", .integer(Int(usableFree))),
-            JSONMember("raw_total_bytes", .integer(Int(rawTotal))),
-            JSONMember("raw_free_bytes", .integer(Int(rawFree))),
-            JSONMember("complete", .bool(isComplete)),
+        JSONValue(fields: [
+            "policy": policy, "replicas": replicas, "usable_total_bytes": usableTotal, "usable_free_bytes": usableFree,
+            "raw_total_bytes": rawTotal, "raw_free_bytes": rawFree, "complete": isComplete,
         ])
     }
 }

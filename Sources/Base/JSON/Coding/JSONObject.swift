@@ -86,9 +86,10 @@ extension JSONValue {
             })
     }
 
-    /// An object with those of these members that are not `nil`.
+    /// An object with those of these members that are not `nil`. An explicit `JSONValue.null` stays.
     package init(omittingNil fields: KeyValuePairs<String, any Encodable>) {
-        self = .object((JSONValue(fields: fields).members ?? []).filter { $0.value != .null })
+        let members = zip(fields, JSONValue(fields: fields).members ?? [])
+        self = .object(members.filter { field, member in member.value != .null || field.value is JSONValue }.map(\.1))
     }
 
     /// This object with further members, which replace those of the same name.

@@ -81,7 +81,7 @@ struct VerifyAuditLog: AdminRequest {
         }
         found.problems += warnings
         let isIntact = found.problems.isEmpty
-        var report = AdminReport(found.stored.with([JSONMember("intact", .bool(isIntact))]), hasProblems: !isIntact)
+        var report = AdminReport(found.stored.adding(["intact": isIntact]), hasProblems: !isIntact)
         for problem in found.problems { report.add("Problem: \(problem)") }
         for note in found.notes { report.add("Note: \(note)") }
         if let time = found.expiredBefore { report.add("Records from before \(time) have expired.") }

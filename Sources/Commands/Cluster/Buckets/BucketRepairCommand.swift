@@ -47,10 +47,8 @@ struct BucketRepairCommand: ParsableCommand, ProjectArgument {
         }
         if let name, reports.isEmpty { throw CommandError("there is no bucket \(name)") }
         if store.json {
-            let members = [
-                JSONMember("buckets", .array(reports.map(\.json))), JSONMember("damaged_objects", .integer(damaged)),
-            ]
-            return print(JSONValue.object(members).text)
+            let result = JSONValue(fields: ["buckets": reports.map(\.json), "damaged_objects": damaged])
+            return print(result.text)
         }
         for line in reports.flatMap(\.lines) { print(line) }
         if damaged > 0 { print("\(damaged) object(s) in the cluster have no readable replica, and were not added.") }
@@ -77,12 +75,9 @@ extension ListingRepair {
 
 extension ListingRepair.Report {
     var json: JSONValue {
-        .object([
-            JSONMember("bucket", .string(bucket.path)), JSONMember("lost", .array(losses.map { .string($0.rawValue) })),
-            JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
-            JSONMember("rows", .integer(Int(rows))), JSONMember("removed", .integer(removed)),
-            JSONMember("removed_keys", .array(removedKeys.map { .string($0) })),
-            JSONMember("other_policy", .integer(otherPolicy)), JSONMember("gone", .bool(isGone)),
+        JSONValue(fields: [
+            "bucket": bucket.path, "lost": losses.map(\.rawValue), "objects": objects, "bytes": bytes, "rows": rows,
+            "removed": removed, "removed_keys": removedKeys, "other_policy": otherPolicy, "gone": isGone,
         ])
     }
 

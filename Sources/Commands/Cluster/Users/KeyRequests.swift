@@ -30,13 +30,12 @@ struct AddKey: UserChange {
         } else {
             pair = try users.identityService(for: name).run { try add(in: $0, users, maker) }
         }
-        let members = [JSONMember("user", .string(name)), JSONMember("access_key", .string(pair.id))]
+        let document = JSONValue(fields: ["user": name, "access_key": pair.id])
         guard accessKey == nil else {
-            return AdminReport(
-                .object(members + [JSONMember("imported", .bool(true))]), lines: ["\(pair.id) imported for \(name)"])
+            return AdminReport(document.adding(["imported": true]), lines: ["\(pair.id) imported for \(name)"])
         }
         return AdminReport(
-            .object(members + [JSONMember("secret_key", .string(pair.secret))]),
+            document.adding(["secret_key": pair.secret]),
             lines: ["export AWS_ACCESS_KEY_ID=\(pair.id)", "export AWS_SECRET_ACCESS_KEY=\(pair.secret)"])
     }
 

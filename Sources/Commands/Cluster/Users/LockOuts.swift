@@ -50,7 +50,7 @@ extension AllUsers {
         }
         if !namesakes.isEmpty {
             report.note = advice
-            report.document = report.document.with([JSONMember("namesakes", .array(namesakes))])
+            report.document = report.document.adding(["namesakes": namesakes])
             report.hasProblems = namesakes.contains { $0["enabled"]?.bool == true }
         } else if response == nil, hasCloud {
             report.note = "The identity service could not be asked whether it has a user of its own by this name."

@@ -50,7 +50,7 @@ struct ObjectCommand: ParsableCommand {
                 return .readObject(ReadObject(address: address, wanted: .head, isOwn: true))
             }
             let shared = try questions.links(of: hash, policy: policy, records: records, verifying: false).map {
-                Holding(device: $0, holds: .object([JSONMember("state", .string($1.rawValue))]), text: $1.rawValue)
+                Holding(device: $0, holds: JSONValue(fields: ["state": $1.rawValue]), text: $1.rawValue)
             }
             show(path, partition, hash, primaries, handoffs, fragments, shared)
         }
@@ -76,34 +76,29 @@ struct ObjectCommand: ParsableCommand {
 
         private static func describe(_ fragment: FragmentCopy) -> Holding {
             let state = fragment.verdict.rawValue
-            let members = [JSONMember("fragment", .integer(fragment.index)), JSONMember("state", .string(state))]
-            return Holding(device: fragment.device, holds: .object(members), text: "\(fragment.index): \(state)")
+            let holds = JSONValue(fields: ["fragment": fragment.index, "state": state])
+            return Holding(device: fragment.device, holds: holds, text: "\(fragment.index): \(state)")
         }
 
         private static func describe(_ reply: StorageReply, _ device: RingDevice) -> Holding {
-            func holding(_ state: String, _ more: [JSONMember] = [], _ text: String = "") -> Holding {
-                Holding(
-                    device: device, holds: .object([JSONMember("state", .string(state))] + more),
-                    text: state + text)
+            func holding(_ state: String, _ more: JSONValue = [:], _ text: String = "") -> Holding {
+                Holding(device: device, holds: JSONValue(fields: ["state": state]).merging(more), text: state + text)
             }
             switch reply {
             case .absent: return holding("absent")
             case .tombstone(let timestamp):
                 let time = String(decoding: SwiftTimestamp.header(timestamp.ticks), as: UTF8.self)
-                return holding("deleted", [JSONMember("timestamp", .string(time))], " at \(time)")
+                return holding("deleted", ["timestamp": .string(time)], " at \(time)")
             case .object(let object):
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
                 let etag = (try? ObjectHead(decoding: object.head)).map { ByteText.hex($0.etag) } ?? []
                 let bytes =
                     SharedBody.mayBeIn(object) ? ObjectHead.size(of: object.head) : FragmentedBody(of: object)?.size ?? object.bodyLength
-                return holding(
-                    "live",
-                    [
-                        JSONMember("timestamp", .string(time)), JSONMember("bytes", .integer(Int(bytes))),
-                        JSONMember("etag", .string(String(decoding: etag, as: UTF8.self))),
-                    ], " at \(time), \(bytes) bytes, etag \(String(decoding: etag, as: UTF8.self))")
+                let tag = String(decoding: etag, as: UTF8.self)
+                let details = JSONValue(fields: ["timestamp": time, "bytes": bytes, "etag": tag])
+                return holding("live", details, " at \(time), \(bytes) bytes, etag \(tag)")
             case .failed(let failure):
-                return holding("unknown", [JSONMember("reason", .string("\(failure.reason)"))], " (\(failure.reason))")
+                return holding("unknown", ["reason": .string("\(failure.reason)")], " (\(failure.reason))")
             default: return holding("unknown")
             }
         }
@@ -113,19 +108,15 @@ struct ObjectCommand: ParsableCommand {
             _ fragments: [Holding], _ shared: [Holding]
         ) {
             if json {
-                func list(_ holdings: [Holding]) -> JSONValue {
-                    .array(
-                        holdings.map {
-                            .object([JSONMember("device", $0.device.json), JSONMember("holds", $0.holds)])
-                        })
+                func list(_ holdings: [Holding]) -> [JSONValue] {
+                    holdings.map { ["device": $0.device.json, "holds": $0.holds] }
                 }
-                let value = JSONValue.object([
-                    JSONMember("name", .string("\(path)")), JSONMember("hash", .string(hash.hex)),
-                    JSONMember("partition", .integer(partition)), JSONMember("primaries", list(primaries)),
-                    JSONMember("handoffs", list(handoffs)),
-                ] + (fragments.isEmpty ? [] : [JSONMember("fragments", list(fragments))])
- + (shared.isEmpty ? [] : [JSONMember("shared", list(shared))]))
-                return print(String(decoding: value.encoded, as: UTF8.self))
+                let value = JSONValue(omittingNil: [
+                    "name": "\(path)", "hash": hash.hex, "partition": partition, "primaries": list(primaries),
+                    "handoffs": list(handoffs), "fragments": fragments.isEmpty ? nil : list(fragments),
+                    "shared": shared.isEmpty ? nil : list(shared),
+                ])
+                return print(value.text)
             }
             print("partition \(partition), hash \(hash.hex)")
             for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments), ("shared", shared)] {

@@ -35,14 +35,12 @@ final class VerifyReport {
         if json {
             let copies = zip(zip(devices, verdicts), indexes).map { copy, index in
                 let (device, verdict) = copy
-                return JSONValue.object([
-                    JSONMember("device", .string(self.name(device))), JSONMember("id", .integer(device.id)),
-                    JSONMember("state", .string(verdict.rawValue)),
-                ] + (index < 0 ? [] : [JSONMember("fragment", .integer(index))]))
+                return JSONValue(omittingNil: [
+                    "device": self.name(device), "id": device.id, "state": verdict.rawValue,
+                    "fragment": index < 0 ? nil : index,
+                ])
             }
-            var members = [JSONMember("name", .string(object.fullName)), JSONMember("copies", .array(copies))]
-            if let problem { members.append(JSONMember("problem", .string(problem))) }
-            let value = JSONValue.object(members)
+            let value = JSONValue(omittingNil: ["name": object.fullName, "copies": copies, "problem": problem])
             print(separator)
             print(value.text, terminator: "")
         } else {
@@ -63,12 +61,11 @@ final class VerifyReport {
 
     func finish() {
         if json {
-            var members = [JSONMember("objects", .integer(sums.objects)), JSONMember("copies", .integer(sums.total))]
-            members += CopyVerdict.allCases.map { JSONMember($0.rawValue, .integer(sums[$0])) }
-            members.append(JSONMember("unread_listings", .integer(sums.unreadListings)))
-            members.append(JSONMember("affected", .integer(sums.affected)))
+            let totals = JSONValue(fields: ["objects": sums.objects, "copies": sums.total])
+                .with(CopyVerdict.allCases.map { JSONMember($0.rawValue, .integer(sums[$0])) })
+                .adding(["unread_listings": sums.unreadListings, "affected": sums.affected])
             if isFirst { print(separator) }
-            print("],\n\"sums\": \(JSONValue.object(members).text)}")
+            print("],\n\"sums\": \(totals.text)}")
         } else {
             let states = CopyVerdict.allCases.map { "\(sums[$0]) \($0.rawValue)" }.joined(separator: ", ")
             print("\(sums.objects) objects, \(sums.total) copies: \(states)")

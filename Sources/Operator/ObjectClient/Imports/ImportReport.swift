@@ -49,12 +49,11 @@ package struct ImportTotals: Sendable {
     /// The keys that the source has listed.
     var keysThere = 0
 
-    package var members: [JSONMember] {
-        let counts = [
-            ("imported", imported), ("present", present), ("failed", failed), ("bytes", Int(bytes)),
-            ("updated", updated), ("deleted", deleted), ("leftover", leftover), ("foreign", foreign),
-        ]
-        return counts.map { JSONMember($0.0, .integer($0.1)) }
+    package var json: JSONValue {
+        JSONValue(fields: [
+            "imported": imported, "present": present, "failed": failed, "bytes": bytes, "updated": updated,
+            "deleted": deleted, "leftover": leftover, "foreign": foreign,
+        ])
     }
 
     mutating func add(_ other: ImportTotals) {

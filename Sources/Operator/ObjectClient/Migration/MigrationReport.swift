@@ -38,7 +38,7 @@ package struct MigrationReport {
 
     package var json: JSONValue {
         JSONValue(fields: [
-            "dry_run": isDryRun, "buckets": buckets, "objects": JSONValue.object(objects.members),
+            "dry_run": isDryRun, "buckets": buckets, "objects": objects.json,
             "items_written": itemsWritten, "items_deleted": itemsDeleted, "not_moved": notMoved,
             "not_checked": unchecked, "foreign_users": foreignUsers, "failure_count": failures.count,
             "failures": failures.first.map(\.json), "difference_count": differenceCount,

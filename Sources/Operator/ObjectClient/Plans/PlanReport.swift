@@ -46,10 +46,3 @@ package struct PlanReport: Sendable {
         ])
     }
 }
-
-extension JSONValue {
-    /// An object with those of the fields that have a value.
-    package static func fields(_ fields: KeyValuePairs<String, JSONValue?>) -> JSONValue {
-        .object(fields.compactMap { name, value in value.map { JSONMember(name, $0) } })
-    }
-}

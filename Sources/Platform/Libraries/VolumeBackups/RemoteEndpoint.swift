@@ -69,41 +69,38 @@ package struct RemoteEndpoint: Equatable, Sendable {
     }
 
     package init(_ json: JSONValue) throws {
-        guard let api = json["api"]?.string.flatMap({ API(rawValue: $0.replacing(Self.guardedSuffix, with: "")) })
-        else {
+        do { try self.init(stored: json.read()) } catch let error as InvalidValue {
+            throw BackupError.damaged("The settings of the backup target are damaged: \(error).")
+        }
+    }
+
+    private init(stored object: JSONObject) throws {
+        guard let api = API(rawValue: try (object["api"] as String).replacing(Self.guardedSuffix, with: "")) else {
             throw BackupError.refused("The backup target was added by a later version of Ringfort.")
         }
         try self.init(
-            api: api, url: json["url"]?.string ?? "", bucket: json["bucket"]?.string ?? "",
-            user: json["user"]?.string ?? "", secret: json["secret"]?.string ?? "", region: json["region"]?.string)
-        key = json["key"]?.string.flatMap { BackupKey(text: $0) }
-        isPlainByChoice = json["plain_by_choice"] == .bool(true)
-        isReadOnly = json["read_only"] == .bool(true)
-        hasLocks = json["has_locks"] == .bool(true)
-        lockSeconds = json["lock_seconds"]?.integer
-        verifySeconds = json["verify_seconds"]?.integer
-        takesCloudBackups = json["cloud_backups"] != .bool(false)
-        joinsOtherClouds = json["joins_other_clouds"] == .bool(true)
-        formerOwners = json["former_owners"]?.array?.compactMap { $0.string } ?? []
-        isForDrill = json["drill"] == .bool(true)
+            api: api, url: object["url"], bucket: object["bucket"], user: object["user"], secret: object["secret"],
+            region: object["region"])
+        if object.has("key") { key = try object.parse("key") { BackupKey(text: $0) } }
+        isPlainByChoice = try object["plain_by_choice", default: false]
+        isReadOnly = try object["read_only", default: false]
+        hasLocks = try object["has_locks", default: false]
+        lockSeconds = try object["lock_seconds"]
+        verifySeconds = try object["verify_seconds"]
+        takesCloudBackups = try object["cloud_backups", default: true]
+        joinsOtherClouds = try object["joins_other_clouds", default: false]
+        formerOwners = try object["former_owners", default: []]
+        isForDrill = try object["drill", default: false]
     }
 
     /// With the secret.
     package var json: JSONValue {
-        let fields = [
-            ("api", api.rawValue), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
-            ("region", region), ("key", key?.text),
-        ]
-        let settings = [
-            JSONMember("read_only", .bool(isReadOnly)), JSONMember("has_locks", .bool(hasLocks)),
-            JSONMember("lock_seconds", lockSeconds.map { .integer($0) } ?? .null),
-            JSONMember("verify_seconds", verifySeconds.map { .integer($0) } ?? .null),
-            JSONMember("cloud_backups", .bool(takesCloudBackups)),
-            JSONMember("joins_other_clouds", .bool(joinsOtherClouds)),
-            JSONMember("former_owners", .array(formerOwners.map { JSONValue.string($0) })),
-            JSONMember("drill", .bool(isForDrill)), JSONMember("plain_by_choice", .bool(isPlainByChoice)),
-        ]
-        return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) } + settings)
+        JSONValue(fields: [
+            "api": api.rawValue, "url": url, "bucket": bucket, "user": user, "secret": secret, "region": region,
+            "key": key?.text, "read_only": isReadOnly, "has_locks": hasLocks, "lock_seconds": lockSeconds,
+            "verify_seconds": verifySeconds, "cloud_backups": takesCloudBackups, "joins_other_clouds": joinsOtherClouds,
+            "former_owners": formerOwners, "drill": isForDrill, "plain_by_choice": isPlainByChoice,
+        ])
     }
 
     /// Whether both name the same bucket or folder.

@@ -35,9 +35,11 @@ struct SettingRevocations {
             let former = given.first { $0["setting"]?.string == name }
             records.removeAll { $0["setting"]?.string == name }
             guard let value = result[name] else { continue }
-            let secrets = ["access_key", "secret_key"].compactMap { key in former?[key].map { JSONMember(key, $0) } }
-            records.append(
-                .object([JSONMember("setting", .string(name)), JSONMember("value", .string(value))] + secrets))
+            let record = JSONValue(omittingNil: [
+                "setting": name, "value": value, "access_key": former?["access_key"],
+                "secret_key": former?["secret_key"],
+            ])
+            records.append(record)
         }
     }
 

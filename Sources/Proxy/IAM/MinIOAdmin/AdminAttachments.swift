@@ -34,7 +34,7 @@ enum AdminAttachments {
             throw IAMError("XMinioAdminPolicyChangeAlreadyApplied", 400, "This change is already in effect.")
         }
         let list = JSONValue(list: changed)
-        return JSONValue(fields: [
+        return JSONValue(omittingNil: [
             "policiesAttached": attaches ? list : nil, "policiesDetached": attaches ? nil : list,
             "updatedAt": JSONValue(time: permit.now),
         ])
@@ -77,7 +77,7 @@ enum AdminAttachments {
         let ofUsers = users.filter { userNames.contains($0.adminName) }.map { user in
             JSONValue(fields: [
                 "user": JSONValue(text: user.adminName), "policies": JSONValue(list: user.adminPolicyNames),
-                "memberOfMappings": .array(file.groups(of: user).map(mapping)),
+                "memberOfMappings": file.groups(of: user).map(mapping),
             ])
         }
         var holders: [[UInt8]: (users: [[UInt8]], groups: [[UInt8]])] = [:]
@@ -99,8 +99,8 @@ enum AdminAttachments {
         }
         let ofGroups = groups.filter { groupNames.contains($0.adminName) }.map(mapping)
         return JSONValue(fields: [
-            "timestamp": JSONValue(time: permit.now), "userMappings": .array(ofUsers),
-            "groupMappings": .array(ofGroups), "policyMappings": .array(ofPolicies),
+            "timestamp": JSONValue(time: permit.now), "userMappings": ofUsers, "groupMappings": ofGroups,
+            "policyMappings": ofPolicies,
         ])
     }
 

@@ -117,7 +117,7 @@ final class AdminCall: APICall {
     func response(to request: ProxyRequest, for error: any Error) -> ProxyResponse {
         let error = translate(error, of: request)
         let body = JSONValue(fields: [
-            "Code": .string(error.code), "Message": .string(error.message), "Resource": JSONValue(text: request.path),
+            "Code": error.code, "Message": error.message, "Resource": JSONValue(text: request.path),
             "RequestId": JSONValue(text: request.transactionID),
         ])
         var response = request.response(

@@ -71,7 +71,7 @@ enum AdminGroups {
     static func get(_ request: AdminRequest) throws -> JSONValue? {
         let (permit, group) = try request.permit("GetGroup", or: ["GetGroup"], on: .group, request.required("group"))
         return JSONValue(fields: [
-            "name": JSONValue(text: group.adminName), "status": .string("enabled"),
+            "name": JSONValue(text: group.adminName), "status": "enabled",
             "members": JSONValue(list: permit.users.members(of: group).map(\.adminName)),
             "policy": JSONValue(text: group.adminPolicyList), "updatedAt": JSONValue(time: group.changed),
         ])

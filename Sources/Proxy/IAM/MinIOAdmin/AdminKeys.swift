@@ -25,7 +25,7 @@ enum AdminKeys {
             try ChosenKeys.add(id: id, secret: secret, terms: terms, to: user, maker: maker, in: &users, now: now)
         }
         permit.noteCredentials(of: user.name)
-        let credentials = JSONValue(fields: [
+        let credentials = JSONValue(omittingNil: [
             "accessKey": JSONValue(text: name), "secretKey": JSONValue(text: secret), "expiration": time(terms.expiry),
         ])
         return JSONValue(fields: ["credentials": credentials])
@@ -139,12 +139,12 @@ enum AdminKeys {
         let policy = terms.policy.isEmpty ? Array(#"{"Version":"","Statement":null}"#.utf8) : terms.policy
         // mc reads 1970 as "never" in a list, where it needs a time, but not in the details.
         let expiration: JSONValue? = isDetailed && terms.expiry == nil ? nil : time(terms.expiry)
-        return JSONValue(fields: [
+        return JSONValue(omittingNil: [
             "accessKey": JSONValue(text: EscapedName.decode(key.id)), "parentUser": JSONValue(text: user.adminName),
-            "accountStatus": .string(key.isActive ? "on" : "off"), "impliedPolicy": .bool(terms.policy.isEmpty),
+            "accountStatus": key.isActive ? "on" : "off", "impliedPolicy": terms.policy.isEmpty,
             "policy": isDetailed ? JSONValue(text: policy) : nil, "name": JSONValue(text: terms.name),
-            "description": JSONValue(text: terms.description), "expiration": expiration,
-            "userType": .string("Service Account"), "userProvider": .string("builtin"),
+            "description": JSONValue(text: terms.description), "expiration": expiration, "userType": "Service Account",
+            "userProvider": "builtin",
         ])
     }
 

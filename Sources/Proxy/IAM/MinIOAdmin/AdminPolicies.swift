@@ -88,7 +88,7 @@ enum AdminPolicies {
         let document = (try? JSONValue(parsing: found.document)) ?? .null
         // Older clients expect only the document.
         guard request.query.contains("v") else { return document }
-        return JSONValue(fields: [
+        return JSONValue(omittingNil: [
             "PolicyName": JSONValue(text: name), "Policy": document,
             "CreateDate": entry.map { JSONValue(time: $0.created) },
             "UpdateDate": entry.map { JSONValue(time: $0.changed) },

@@ -32,7 +32,7 @@ struct AdminRequest {
         return switch operation {
         case "delete-service-account": true
         case "set-user-status": self["status"].elementsEqual("disabled".utf8)
-        case "update-service-account": (try? json()) == JSONValue(fields: ["newStatus": .string("off")])
+        case "update-service-account": (try? json()) == JSONValue(fields: ["newStatus": "off"])
         default: false
         }
     }
@@ -135,11 +135,6 @@ extension JSONValue {
 
     /// - Parameter time: in ticks.
     init(time: UInt64) { self.init(text: SwiftTimestamp.s3(time)) }
-
-    /// Leaves out the fields without a value.
-    init(fields: KeyValuePairs<String, JSONValue?>) {
-        self = .object(fields.compactMap { field in field.value.map { JSONMember(field.key, $0) } })
-    }
 
     init(byName members: [([UInt8], JSONValue)]) {
         self = .object(members.map { JSONMember(String(decoding: $0.0, as: UTF8.self), $0.1) })

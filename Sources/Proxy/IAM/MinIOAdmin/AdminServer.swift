@@ -14,16 +14,15 @@ enum AdminServer {
         _ = try request.gate("GetAccountSummary", or: ["ServerInfo"]).permit(on: Array("*".utf8))
         let gateway = request.proxy.gateway
         let server = JSONValue(fields: [
-            "state": .string("online"), "endpoint": JSONValue(text: request.proxy.head.host ?? []),
-            "uptime": .integer(Int((NIODeadline.now() - gateway.started).nanoseconds / 1_000_000_000)),
-            "version": .string("Ringfort \(gateway.version)"),
+            "state": "online", "endpoint": JSONValue(text: request.proxy.head.host ?? []),
+            "uptime": (NIODeadline.now() - gateway.started).nanoseconds / 1_000_000_000,
+            "version": "Ringfort \(gateway.version)",
         ])
         let usage = try await usage(of: StorageAccount.name(of: request.account), request.proxy)
-        return JSONValue(fields: [
-            "mode": .string("online"), "servers": .array([server]),
-            "buckets": usage.map { JSONValue(fields: ["count": .integer(Int($0.rows))]) },
-            "objects": usage.map { JSONValue(fields: ["count": .integer(Int($0.count))]) },
-            "usage": usage.map { JSONValue(fields: ["size": .integer(Int($0.bytes))]) },
+        return JSONValue(omittingNil: [
+            "mode": "online", "servers": [server], "buckets": usage.map { JSONValue(fields: ["count": $0.rows]) },
+            "objects": usage.map { JSONValue(fields: ["count": $0.count]) },
+            "usage": usage.map { JSONValue(fields: ["size": $0.bytes]) },
         ])
     }
 
@@ -40,7 +39,7 @@ enum AdminServer {
         let query = ListTable(table: permit.table.address(0), limit: maxBuckets, marker: [], prefix: [])
         var buckets: [([UInt8], JSONValue)] = []
         for case .row(let row) in try await permit.list(query).entries() {
-            let usage = JSONValue(fields: ["size": .integer(Int(row.bytes)), "objectsCount": .integer(Int(row.count))])
+            let usage = JSONValue(fields: ["size": row.bytes, "objectsCount": row.count])
             buckets.append((row.name, usage))
         }
         return JSONValue(fields: ["bucketsUsageInfo": JSONValue(byName: buckets)])

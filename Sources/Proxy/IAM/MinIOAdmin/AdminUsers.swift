@@ -101,7 +101,7 @@ enum AdminUsers {
 
     private static func view(of user: UserFile.User, _ users: UserFile) -> JSONValue {
         JSONValue(fields: [
-            "status": .string(cannotSign(user, in: users) ? "disabled" : "enabled"),
+            "status": cannotSign(user, in: users) ? "disabled" : "enabled",
             "policyName": JSONValue(text: user.adminPolicyList),
             "memberOf": JSONValue(list: users.groups(of: user).map(\.adminName)),
             "updatedAt": JSONValue(time: user.changed),
