@@ -21,6 +21,13 @@ func target(_ name: String, _ path: String, _ dependencies: [Target.Dependency])
     .target(name: name, dependencies: dependencies, path: "Sources/\(path)", swiftSettings: settings)
 }
 
+func program(_ name: String, _ path: String, _ dependencies: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name, dependencies: dependencies, path: "Sources/\(path)", swiftSettings: settings,
+        // The dynamic loader would search over 100,000 exported symbols at each start, and nothing uses them.
+        linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"])])
+}
+
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(name: name, dependencies: dependencies + ["TestRun"], path: "Tests/\(name)", swiftSettings: settings)
 }
@@ -50,6 +57,7 @@ let package = Package(
     name: "ringfort",
     products: [
         .executable(name: "ringfort", targets: ["Main"]),
+        .executable(name: "ringfort-store", targets: ["StoreMain"]),
         .executable(name: "ringfort-bench", targets: ["Benchmarks"]),
         .executable(name: "ringfort-simulate", targets: ["Simulate"]),
         .executable(name: "ringfort-messaging-peer", targets: ["MessagingPeer"]),
@@ -353,28 +361,66 @@ let package = Package(
         target(
             "VolumeExport", "Platform/Host/VolumeExport",
             [
-                "CKernel", "ComputeHost", "Daemon", "Encoding", "JSON", "LocalNode", "NBD", "PlatformKit", "Proxy",
-                "Ring", "StorageWire", "StoreClient", "VirtualDisk", logging, nioCore,
+                "CKernel", "ClusterDisks", "ComputeHost", "Daemon", "Encoding", "JSON", "LocalNode", "NBD",
+                "PlatformKit", "StorageWire", "StoreClient", "VirtualDisk", logging, nioCore,
+            ]),
+        target(
+            "ClusterDisks", "Platform/Libraries/ClusterDisks",
+            ["Proxy", "Ring", "StorageWire", "VirtualDisk", nioCore]),
+        target(
+            "NodeCommands", "Commands/Node",
+            [
+                "Access", "AuditLog", "ClusterCommands", "ClusterMap", "CommandKit", "Daemon", "HTTPClient",
+                "HTTPServer", "JSON", "Membership", "Node", "Proxy", "Ring", "S3Protocol", "Setup", "Storage",
+                "StorageWire", arguments, logging, nioCore, nioPosix,
+            ]),
+        target(
+            "CloudRuntime", "Platform/Runtime",
+            [
+                "AMQP", "Access", "Addressing", "AuditLog", "CloudBackups", "CloudCommands", "ClusterCommands",
+                "ClusterDisks", "ClusterMap", "CommandKit", "ControlNode", "Daemon", "Dashboard", "Diagnostics",
+                "Encoding", "Faults", "HTTPClient", "HTTPServer", "Identities", "Identity", "JSON", "KeyManager",
+                "LocalNode", "Membership", "Messaging", "Monitoring", "Node", "NodeCommands", "OpenAPI", "PlatformKit",
+                "Proxy", "ProxyRouter", "Ring", "SQL", "ServiceAPI", "StorageWire", "TextFiles", "Throttling",
+                "VirtualDisk", arguments, logging, nioCore, nioPosix,
+            ]),
+        target(
+            "ServiceAssemblies", "Platform/Assemblies",
+            [
+                "AMQP", "Access", "Addressing", "AuditLog", "BlockStorage", "CloudBackups", "CloudCommands",
+                "CloudRuntime", "ClusterDisks", "ClusterMap", "Compute", "ComputeHost", "ControlNode", "Daemon",
+                "Databases", "Diagnostics", "HAProxy", "HTTPClient", "HTTPServer", "HostAgent", "HostNetwork",
+                "Hypervisor", "Identity", "Images", "JSON", "Launch", "LocalNode", "Membership", "Messaging",
+                "Metering", "NetworkAgent", "Networking", "Node", "NodeCommands", "Orchestration", "Placement",
+                "PlatformKit", "Proxy", "Ring", "SQL", "ServiceAPI", "Setup", "StorageWire", "StoreClient", "TextFiles",
+                "VirtualDisk", "VolumeBackups", "VolumeExport", arguments, logging, nioCore,
+            ]),
+        target(
+            "CloudRecovery", "Platform/Recovery",
+            [
+                "Access", "Alerts", "AuditLog", "BlockStorage", "CloudBackups", "CloudCommands", "CloudRuntime",
+                "ClusterDisks", "ClusterMap", "ControlNode", "Cryptography", "Daemon", "Diagnostics", "Encoding",
+                "Identities", "Identity", "Images", "JSON", "Launch", "LocalNode", "Login", "ObjectClient",
+                "PlatformKit", "Proxy", "Ring", "S3Protocol", "SQL", "ServiceAssemblies", "StoreClient", "VirtualDisk",
+                "VolumeBackups", arguments, logging, nioCore,
+            ]),
+        target(
+            "Program", "Main/Program",
+            [
+                "Access", "Alerts", "AuditLog", "CloudCommands", "CloudRuntime", "ClusterCommands", "ClusterMap",
+                "CommandKit", "Daemon", "Diagnostics", "HTTPClient", "HTTPServer", "Membership", "Node", "NodeCommands",
+                "ObjectCommands", "PlatformKit", "Proxy", "ProxyRouter", "Ring", "Storage", "StorageWire", arguments,
+                logging, nioCore, nioPosix,
             ]),
 
-        // Floor 5. Of these, only Node, NodeServices and StoreCommands wait for Proxy to compile. The first two compile
-        // beside VolumeExport and StoreCommands, and must not import them.
+        // Floor 5
         target(
             "Node", "Node",
             [
-                "Access", "Addressing", "AuditLog", "CKernel", "ClusterMap", "Daemon", "DeviceLog", "Diagnostics",
-                "HTTPServer", "Identities", "JSON", "LocalNode", "Membership", "ObjectServer", "Proxy", "RemoteCalls",
-                "Ring", "Setup", "Storage", "StorageWire", "Throttling", logging, nioCore, nioPosix,
-            ]),
-        target(
-            "NodeServices", "Platform/NodeServices",
-            [
-                "AMQP", "Access", "Addressing", "ClusterMap", "ControlNode", "Daemon", "HAProxy", "HTTPClient",
-                "HTTPServer", "HostNetwork", "Hypervisor", "Identity", "Images", "JSON", "KeyManager", "LocalNode",
-                "Membership", "Messaging", "Metering", "NetworkAgent", "Node", "PlatformKit", "Proxy", "Ring", "SQL",
-                "ServiceAPI", "StorageWire", "CloudBackups", "Alerts", "AuditLog", "NodeBackup", "Bench", "Identities", "Diagnostics", "StoreClient", "Login", "VirtualDisk", "VolumeBackups", nioCore,
-                logging,
-                "ObjectClient", "S3Protocol",
+                "AMQP", "Access", "Addressing", "AuditLog", "CCrashReport", "CKernel", "ClusterMap", "Daemon",
+                "DeviceLog", "Diagnostics", "Faults", "HTTPServer", "Identities", "JSON", "LocalNode", "Membership",
+                "Monitoring", "ObjectServer", "Proxy", "ProxyRouter", "RemoteCalls", "Ring", "Setup", "Storage",
+                "StorageWire", "Throttling", logging, nioCore, nioHelpers, nioPosix,
             ]),
         target(
             "CommandKit", "Commands/Kit",
@@ -397,35 +443,8 @@ let package = Package(
             ]),
 
         // Floor 6
-        .executableTarget(
-            name: "Main",
-            dependencies: [
-                "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
-                "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
-                "ProxyRouter",
-                "SQL", "AMQP", "Messaging", "CKernel", "CCrashReport", "ErasureCoding",
-                "Hypervisor", "ComputeHost", "HostAgent", "ServiceAPI",
-                "Membership",
-                "HTTPClient",
-                "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
-                "Addressing", "HostNetwork", "Networking", "NetworkAgent", "HAProxy", "KeyManager",
-                "Placement",
-                "Setup", "LocalNode", "Alerts", "AuditLog", "NodeBackup", "Bench", "Identities", "Diagnostics", "StoreClient", "Login", "VolumeExport",
-                "CommandKit", "CloudCommands", "ObjectCommands", "ClusterCommands",
-                "Compute",
-                "Orchestration",
-                "Metering",
-                "Databases",
-                "Dashboard",
-                "Launch",
-                "OpenAPI", "ControlNode", "CloudBackups", "Throttling",
-                "Node", "NodeServices",
-                nioCore, nioPosix, logging, arguments,
-                nioHelpers,
-            ],
-            path: "Sources/Main", swiftSettings: settings,
-            // The dynamic loader would search over 100,000 exported symbols at each start, and nothing uses them.
-            linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"])]),
+        program("Main", "Main/Complete", ["CloudRecovery", "CloudRuntime", "Program", "ServiceAssemblies"]),
+        program("StoreMain", "Main/StoreOnly", ["CloudRuntime", "Program"]),
 
         // A target and not a package of its own, because `package` access ends at the package. Neither `ringfort` nor a test needs it.
         .executableTarget(
@@ -558,12 +577,12 @@ let package = Package(
         tests(
             "NodeTests",
             [
-                "Access", "AuditLog", "BlockStorage", "CloudBackups", "ClusterMap", "Compute", "ContainerServer",
-                "Cryptography", "Daemon", "Databases", "DeviceLog", "Diagnostics", "DiskImages", "Identity", "Images",
-                "JSON", "KeyManager", "LocalNode", "Membership", "Metering", "Networking", "Node", "NodeServices",
-                "ObjectServer", "Orchestration", "Placement", "PlatformKit", "Proxy", "Ring", "SQL", "ServiceAPI",
-                "Setup", "Storage", "StorageWire", "TestDatabases", "TestWorld", "VirtualDisk", "VolumeBackups",
-                logging, nioCore, nioPosix,
+                "Access", "AuditLog", "BlockStorage", "CloudBackups", "CloudRecovery", "CloudRuntime", "ClusterMap",
+                "Compute", "ContainerServer", "Cryptography", "Daemon", "Databases", "DeviceLog", "Diagnostics",
+                "DiskImages", "Identity", "Images", "JSON", "KeyManager", "LocalNode", "Membership", "Metering",
+                "Networking", "Node", "ObjectServer", "Orchestration", "Placement", "PlatformKit", "Proxy", "Ring",
+                "SQL", "ServiceAPI", "ServiceAssemblies", "Setup", "Storage", "StorageWire", "TestDatabases",
+                "TestWorld", "VirtualDisk", "VolumeBackups", logging, nioCore, nioPosix,
             ]),
         tests("SetupTests", ["Setup"]),
         tests(
@@ -586,6 +605,15 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
+// The store imports nothing of the cloud. Only Sources/Main, the tests and the benchmarks know both.
+let cloudFolders = ["Sources/Platform/", "Sources/VirtualDisk", "Sources/NBD", "Sources/Main/", "Tests/", "benchmarks/"]
+let store = package.targets.filter { target in !cloudFolders.contains { target.path?.hasPrefix($0) == true } }
+for target in store {
+    for case .byNameItem(let name, _) in target.dependencies where !store.contains(where: { $0.name == name }) {
+        fatalError("\(target.name) is a part of the store, and must not depend on \(name)")
+    }
+}
+
 // With this the proxy's handlers do not check their executor at each call, which would cost a GET a tenth more.
 // IAM does without it, because Swift 6.3 crashes on its routes.
 for target in package.targets where ["Proxy", "S3API", "SwiftAPI", "ProxyTests"].contains(target.name) {
@@ -600,15 +628,15 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Node", "Sources/Main",
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
-    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient", "PlatformKit"]
+    let dataPaths: Set = [
+        "Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ClusterDisks", "ObjectClient", "PlatformKit",
+    ]
     let inWork = Context.environment["RINGFORT_UNOPTIMIZED"]?.split(separator: " ").map { String($0) } ?? []
     for target in package.targets where target.swiftSettings != nil {
         let handlesData = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
         let isOptimized = handlesData && !inWork.contains(target.name)
         target.swiftSettings?.append(.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"]))
-        if ["Identity", "Main"].contains(target.name) {
-            target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD"))
-        }
+        target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD"))
     }
     // The packages need the Swift runtime linked in, but --static-swift-stdlib would hide the Testing module.
     // The libraries are those that a static Foundation needs.
@@ -616,7 +644,9 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         "CoreFoundation", "_FoundationICU", "_FoundationCShims", "_FoundationCollections", "swiftSynchronization",
     ]
     // A cross build (scripts/arm64) has either the static libraries or the shared ones, and the tests need those.
-    for target in package.targets where target.name == "Main" && Context.environment["RINGFORT_SHARED_RUNTIME"] == nil {
+    let programs = Context.environment["RINGFORT_SHARED_RUNTIME"] == nil ? ["Main", "StoreMain"] : []
+    package.targets.append(.target(name: "CConformances", path: "Sources/CSystem/CConformances"))
+    for target in package.targets where programs.contains(target.name) {
         let runtime = LinkerSetting.unsafeFlags(["-static-stdlib"] + libraries.map { "-l\($0)" })
         // The tests start the program thousands of times. At a fixed address it needs no relocation, and CConformances
         // spares it the runtime's searches.
@@ -624,7 +654,6 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         let quickStart = LinkerSetting.unsafeFlags(["-Xclang-linker", "-no-pie"] + lookups)
         target.linkerSettings = (target.linkerSettings ?? []) + [runtime, quickStart]
         target.dependencies.append("CConformances")
-        package.targets.append(.target(name: "CConformances", path: "Sources/CSystem/CConformances"))
     }
 }
 

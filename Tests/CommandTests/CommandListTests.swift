@@ -10,7 +10,7 @@ import Testing
     }
 
     @Test func everyCommandIsDescribedAndHasANameOfItsOwn() {
-        let commands = clusterCommands + cloudCommands
+        let commands = clusterCommands + loginCommands + serverCommands + [imageCommand, projectCommand, kmsCommand]
         #expect(Set(commands.map { $0._commandName }).count == commands.count)
         for command in Self.withSubcommands(commands) {
             let names = command.configuration.subcommands.map { $0._commandName }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct CommandSpellingTests {
     private struct Root: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ringfort", subcommands: clusterCommands + cloudCommands)
+            commandName: "ringfort", subcommands: clusterCommands + loginCommands + serverCommands + [imageCommand, projectCommand, kmsCommand])
     }
 
     private func spelling(_ line: String) -> CommandSpelling {

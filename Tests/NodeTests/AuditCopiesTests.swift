@@ -6,7 +6,6 @@ import Testing
 import VolumeBackups
 
 @testable import AuditLog
-@testable import NodeServices
 
 @Suite struct AuditCopiesTests {
     private let target: TestSite.Target

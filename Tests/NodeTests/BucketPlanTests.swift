@@ -5,7 +5,8 @@ import PlatformKit
 import Proxy
 import Testing
 
-@testable import NodeServices
+@testable import CloudRecovery
+@testable import CloudRuntime
 
 @Suite("Buckets in the plan of a recovery")
 struct BucketPlanTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import NodeServices
+@testable import ServiceAssemblies
 
 struct CommandBrokerTests {
     private func policy(isRequested: Bool, hasAgentOnlyNodes: Bool = false, hasRelease1Nodes: Bool = false)

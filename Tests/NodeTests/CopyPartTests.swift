@@ -3,12 +3,13 @@ import CloudBackups
 import ClusterMap
 import JSON
 import LocalNode
-import NodeServices
 import PlatformKit
 import Proxy
 import Synchronization
 import Testing
 import VolumeBackups
+
+@testable import CloudRecovery
 
 /// Exports the parts of one cloud, and applies them to another with a different key.
 final class CopyPartTests {

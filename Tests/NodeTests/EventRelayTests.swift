@@ -6,7 +6,7 @@ import Synchronization
 import TestDatabases
 import Testing
 
-@testable import NodeServices
+@testable import ServiceAssemblies
 
 final class EventRelayTests {
     private struct NoStores: BulkStores {

@@ -3,13 +3,12 @@ import Daemon
 import LocalNode
 import Membership
 import NIOCore
-import Node
 import PlatformKit
 import Proxy
 import StorageWire
 import Testing
 
-@testable import NodeServices
+@testable import Node
 
 /// On a node without peers, whose key manager is a closure.
 final class KeyLookupTests {

@@ -1,8 +1,9 @@
 import Daemon
 import LocalNode
-import Node
-import NodeServices
 import Testing
+
+@testable import Node
+@testable import ServiceAssemblies
 
 /// The settings that a node keeps in its data directory.
 final class NodeFilesTests {

@@ -1,5 +1,5 @@
+import CloudRuntime
 import JSON
-import NodeServices
 import PlatformKit
 import Proxy
 import Synchronization

@@ -1,7 +1,7 @@
 import Metering
 import Testing
 
-@testable import NodeServices
+@testable import ServiceAssemblies
 
 struct RequestBacklogTests {
     private static let read = StoreRequests(reads: 1, writes: 0, receivedBytes: 0, sentBytes: 10)

@@ -9,7 +9,6 @@ import KeyManager
 import LocalNode
 import Metering
 import Networking
-import NodeServices
 import Orchestration
 import Placement
 import PlatformKit
@@ -17,6 +16,9 @@ import Proxy
 import Ring
 import SQL
 import Testing
+
+@testable import CloudRecovery
+@testable import ServiceAssemblies
 
 /// Fails for state that declares no way back.
 struct StateDeclarationTests {

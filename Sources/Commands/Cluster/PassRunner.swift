@@ -1,6 +1,6 @@
 import ClusterMap
+import Diagnostics
 import Glibc
-import OperatorTools
 
 /// Starts workers' passes on running nodes, and waits for them until a deadline.
 struct PassRunner {

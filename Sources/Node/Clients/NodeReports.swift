@@ -1,6 +1,7 @@
 import ClusterMap
 package import Daemon
 import Glibc
+import JSON
 package import LocalNode
 package import Ring
 package import Storage

@@ -1,6 +1,6 @@
 package import Daemon
-package import OperatorTools
-package import PlatformKit
+import Diagnostics
+package import RemoteCalls
 
 extension WorkerPass {
     /// Responds to `workers run` and `rebalance wait`.

@@ -1,4 +1,5 @@
-package import PlatformKit
+import JSON
+package import RemoteCalls
 
 /// A node's response to a request for a worker's pass, or to a question about that pass.
 package struct WorkerPass: StoredValue, Equatable {

@@ -1,12 +1,13 @@
 package import ArgumentParser
 
-/// The commands that call only the cloud's public APIs, in the order of `ringfort --help`.
-package var cloudCommands: [any ParsableCommand.Type] {
-    [
-        LaunchCommand.self, ImageCommand.self, ServerCommand.self,
-        ScheduleCommand.self, ProjectCommand.self, KMSCommand.self,
-    ]
+/// `ringfort launch`, `server` and `schedule`
+package var serverCommands: [any ParsableCommand.Type] {
+    [LaunchCommand.self, ServerCommand.self, ScheduleCommand.self]
 }
+
+package var imageCommand: any ParsableCommand.Type { ImageCommand.self }
+package var projectCommand: any ParsableCommand.Type { ProjectCommand.self }
+package var kmsCommand: any ParsableCommand.Type { KMSCommand.self }
 
 /// `ringfort volume list` and `delete`
 package var volumeCommands: [any ParsableCommand.Type] { [VolumeListCommand.self, VolumeDeleteCommand.self] }

@@ -7,7 +7,6 @@ import JSON
 import LocalNode
 import NIOCore
 import NIOPosix
-import NodeServices
 import PlatformKit
 import Ring
 import StorageWire
@@ -15,6 +14,7 @@ import Synchronization
 import TestDatabases
 import Testing
 
+@testable import CloudRuntime
 @testable import Proxy
 
 /// The identity service, the store's users, and one device in memory with the listings of accounts and buckets.

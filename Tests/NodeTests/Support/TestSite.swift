@@ -9,8 +9,8 @@ import Synchronization
 import VirtualDisk
 import VolumeBackups
 
+@testable import CloudRecovery
 @testable import Images
-@testable import NodeServices
 @testable import SQL
 
 /// A cloud that has only images and an audit log, and copies them to a folder.

@@ -1,4 +1,5 @@
 import CKernel
+import ClusterDisks
 import ComputeHost
 import Daemon
 import Glibc

@@ -7,14 +7,15 @@ package struct CloudBackups: Sendable {
     /// One service's database.
     package struct Service: Sendable {
         let member: DatabaseSet.Member
-        let path: String
-        let tables: ServiceTables
+        package let name, path: String
+        package let tables: ServiceTables
         /// Runs last when rows have gone back in time and nobody knows all that has happened since.
         package var afterLoss: ServiceTables.Step = { _, _ in }
 
         /// `path` is as `Database` takes it.
         package init(_ name: String, path: String, _ tables: ServiceTables) {
             member = DatabaseSet.Member(name: name, path: path, migrations: tables.migrations)
+            self.name = name
             self.path = path
             self.tables = tables
         }

@@ -1,0 +1,3 @@
+// Nearly every file here works on a node and its data directory.
+@_exported public import CommandKit
+@_exported public import Node

@@ -1,0 +1,53 @@
+import Access
+package import CloudBackups
+import Daemon
+import Databases
+package import PlatformKit
+
+/// The database service with its own request threads.
+package final class DatabaseAssembly: ServiceAssembly {
+    package static let name = "databases"
+    static let database = "databases"
+
+    package let services: [Service]
+    package let catalog = [ServiceEndpoint(type: "database", name: "trove", path: "/database/v1.0/%(project_id)s")]
+    package let tasks: [PeriodicTask]
+    private let databases: DatabaseService
+
+    package static func state(in tables: CloudTables, stores: CloudTables.Stores?) -> [CloudBackups.Service] {
+        [tables.database(database, DatabaseService.tables)]
+    }
+
+    package init(_ context: ServiceContext, parts: Parts) throws {
+        let clusterKey = try context.directory.open().accessKey
+        let afterJobs = parts.reserve()
+        let probes = try parts.start("probes", turnsNamed: "database probe")
+        let jobs = try parts.start("jobs", turnsNamed: "database job")
+        let configuration = DatabaseServiceConfiguration(
+            database: context.database(Self.database), nodeID: context.nodeID, hostName: context.hostName,
+            clusterKey: clusterKey, service: { context.service($0) }, caller: context.caller,
+            publish: context.events.publish, work: { jobs.submit(for: $0, $1) },
+            probes: { probes.submit(for: $0, $1) }, world: context.world
+        ) {
+            let response = try OrchestrationAssembly.callStore($0, $1, $2, context, body: $3)
+            return (response.status, response.body)
+        }
+        let databases = try afterJobs.start("service") {
+            try DatabaseService(configuration, logger: context.logger)
+        } stop: {
+            $0.close()
+        }
+        self.databases = databases
+        // Many, because requests wait for guests.
+        let requests = try parts.start("requests", pool: WorkerPool(named: "databases", threads: 16))
+        tasks = try parts.startTasks { try databases.startTasks() }
+        var service = databases.service
+        service.workers = requests
+        services = [service]
+    }
+
+    package var holdings: ProjectHoldings { databases.holdings }
+
+    package func changeMark() throws -> String { try databases.changeMark() }
+    package var healthChecks: [HealthCheck] { databases.healthChecks }
+}

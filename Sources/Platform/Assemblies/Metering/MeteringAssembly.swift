@@ -1,0 +1,124 @@
+package import CloudBackups
+import ServiceAPI
+import Daemon
+import Glibc
+import Metering
+import NIOCore
+package import PlatformKit
+import Proxy
+import SQL
+import StorageWire
+
+/// The metric and alarming services with their own request threads.
+///
+/// It starts before the services whose events it records and closes after them, so that it misses none.
+package final class MeteringAssembly: ServiceAssembly {
+    package static let name = "metering"
+    static let (database, relayDatabase) = ("metering", "events")
+    private static let isTest = getenv("RINGFORT_TEST_METERING") != nil
+    /// In seconds, between samples.
+    static let interval = isTest ? 1 : 60
+    /// In seconds, between two reports of a node's requests.
+    static let requestInterval: UInt64 = isTest ? 1 : 10
+
+    package let services: [Service]
+    package let catalog = [
+        ServiceEndpoint(type: "metric", name: "gnocchi", path: "/metric"),
+        ServiceEndpoint(type: "alarming", name: "aodh", path: "/alarming"),
+    ]
+    package let tasks: [PeriodicTask]
+    private let metering: MeteringService
+    /// `EventPost` refers to it only weakly.
+    private let relay: EventRelay
+
+    package static func state(in tables: CloudTables, stores: CloudTables.Stores?) -> [CloudBackups.Service] {
+        [tables.database(database, MeteringService.tables), tables.database(relayDatabase, EventRelay.tables)]
+    }
+
+    package init(_ context: ServiceContext, parts: Parts) throws {
+        let pages = context.proxy.pages()
+        let configuration = MeteringConfiguration(
+            database: context.database(Self.database), nodeID: context.nodeID, version: ProgramReport.own.version,
+            interval: Self.interval, stores: context.proxy.stores(in: "metrics"),
+            caller: context.caller, service: { context.service($0) },
+            post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) },
+            world: context.world)
+        let metering = try parts.start("service") {
+            try MeteringService(configuration, logger: context.logger)
+        } stop: {
+            $0.close()
+        }
+        let relay = try parts.start("relay") {
+            try EventRelay(
+                database: context.database(Self.relayDatabase), node: context.nodeID, metering: metering,
+                world: context.world, logger: context.logger
+            ) { [weak events = context.events] in events?.send($0) ?? false }
+        } stop: {
+            $0.leases.close()
+        }
+        self.relay = relay
+        self.metering = metering
+        let intake = NotificationIntake(
+            metering: metering, leases: relay.leases, logger: context.logger,
+            broker: { [proxy = context.proxy] in proxy.cloudBroker },
+            queues: { [proxy = context.proxy] in proxy.cloudBrokerQueues })
+        let own = [
+            Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
+            Chore("broker-backlog", everySeconds: 2) { try relay.catchUp(.bus, goesOn: $0) },
+            Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
+        ]
+        let requests = try parts.start("requests", pool: WorkerPool(named: "metering", threads: 3))
+        tasks = try parts.startTasks { try (metering.chores + own).start(logger: context.logger) }
+        // A task may be waiting for a webhook.
+        try parts.onStop("webhooks", pages.close)
+        services = metering.services.map { service in
+            var service = service
+            service.workers = requests
+            return service
+        }
+        context.calls.serve(HostCalls.sample) {
+            try metering.record($0.value.statistics, of: $0.value.server, node: $0.host.nodeID)
+            return Nothing()
+        }
+        context.calls.serve(RequestReporter.call) {
+            try metering.record(requests: $0)
+            return Nothing()
+        }
+        context.events.use(relay)
+        // The map may not show this node's cloud yet.
+        context.proxy.accountTally.start()
+    }
+
+    package static func start(onEveryNode member: Member, process: ServerProcess, parts: Parts) throws {
+        guard let proxy = member.proxy else { return }
+        let reporter = try parts.start("request counts") {
+            try RequestReporter(
+                proxy.accountTally, member: member.context, clock: process.clock.forServices, logger: process.logger)
+        } stop: {
+            $0.close()
+        }
+        try parts.startTasks("request reports") {
+            try reporter.chores(everySeconds: requestInterval).start(logger: process.logger)
+        }
+    }
+
+    package func projectsWithBuckets() throws -> [String] { try metering.projectsWithBuckets() }
+
+    package var holdings: ProjectHoldings { metering.holdings }
+
+    package func changeMark() throws -> String { try metering.changeMark() }
+
+    private static func usage(of project: String, _ assembly: ProxyAssembly) -> StoreUsage? {
+        let (eventLoop, proxy) = assembly.loops[0]
+        let promise = eventLoop.makePromise(of: StoreUsage?.self)
+        eventLoop.execute {
+            let account = TableTarget(cluster: proxy.value.cluster, account: Array("AUTH_\(project)".utf8))
+            TableRead.run(proxy.value, account) { outcome in
+                guard case .state(let state) = outcome else { return promise.succeed(nil) }
+                promise.succeed(
+                    StoreUsage(bytes: Int(state.bytes), objects: Int(state.count), containers: Int(state.rows)))
+            }
+        }
+        return try? promise.futureResult.wait()
+    }
+}

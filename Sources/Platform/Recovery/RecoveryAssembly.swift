@@ -1,0 +1,36 @@
+import BlockStorage
+package import CloudBackups
+package import PlatformKit
+import ServiceAssemblies
+
+/// Copies the cloud's backups to the backup targets, and brings a lost cloud back from there.
+package final class RecoveryAssembly: ServiceAssembly {
+    package static let name = "recovery"
+    package static var commands: ServiceCommands { ServiceCommands(administration: [CloudCommand.self]) }
+
+    package let services: [Service] = []
+    package let catalog: [ServiceEndpoint] = []
+    package let tasks: [PeriodicTask] = []
+    package let holdings = ProjectHoldings([])
+    private let targets: BackupTargets
+
+    package static func state(in tables: CloudTables, stores: CloudTables.Stores?) -> [CloudBackups.Service] { [] }
+
+    package init(_ context: ServiceContext, parts: Parts) throws {
+        targets = try context.require(BlockStorageAssembly.self).backupTargets
+    }
+
+    package func open(_ context: ServiceContext, parts: Parts) throws {
+        let proxy = context.proxy
+        let copies = try context.tables.offsiteCopies(
+            to: targets, in: proxy.cloudStores, clock: proxy.clock.forServices
+        ) {
+            proxy.cloudBackupDays
+        }
+        context.health.watch(try parts.startTasks("offsite copies") { try copies.chores.start(logger: context.logger) })
+        try parts.startChecks([copies.healthCheck, copies.lagCheck], on: context.health)
+    }
+
+    /// It has no database.
+    package func changeMark() -> String { "" }
+}
