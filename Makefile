@@ -1,6 +1,7 @@
 # `make help` lists the targets that have a comment beginning with two hashes.
-.PHONY: run demo test quick integration unit simulate format lint test-all package package-arm64 install manual help
-.PHONY: test-all-table test-all-reset api database-images build build-program build-tests release release-programs
+.PHONY: run run-cloud demo test quick integration unit simulate format lint test-all package package-arm64 install manual help
+.PHONY: test-all-table test-all-reset api database-images build build-store build-program build-tests
+.PHONY: release release-programs
 
 DATA ?= ./data
 PREFIX ?= /usr/local
@@ -17,12 +18,17 @@ FAST := -debug-info-format none --disable-index-store
 # Checks of exclusive access to memory would cost a tenth of a request's time; the debug build has them.
 RELEASE := -c release --static-swift-stdlib $(FAST) -Xswiftc -enforce-exclusivity=unchecked
 PROGRAM := .build/release/ringfort
-# The development build, which `run`, `demo` and `test` share. See scripts/build.
+# The development build, which `run`, `run-cloud`, `demo` and `test` share. See scripts/build.
 DEVELOPMENT_PROGRAM := .build/dev/release/ringfort
+# The same program without the services that run guests.
+STORE_PROGRAM := .build/dev/store/ringfort
 DEBUG_TESTS := --scratch-path .build/tests $(FAST) --disable-xctest -Xswiftc -use-ld=lld $(CHECKS)
 
-run: build-program ## Build, and start a node in ./data (DATA=DIR); Ctrl-C stops it
-	@exec scripts/run $(DEVELOPMENT_PROGRAM) "$(DATA)"
+run: build-store ## Build the store and its dashboard, and start it in ./data (DATA=DIR); Ctrl-C stops it
+	@exec scripts/run store $(STORE_PROGRAM) "$(DATA)"
+
+run-cloud: build-program ## The same with all OpenStack services and, as root, a hypervisor
+	@exec scripts/run cloud $(DEVELOPMENT_PROGRAM) "$(DATA)"
 
 demo: build-program ## Boot a guest with a volume and a floating IP; uses sudo
 	scripts/install-dependencies demo
@@ -124,6 +130,11 @@ database-images: build-program
 build:
 	scripts/install-dependencies build
 	swift build $(CHECKS)
+
+build-store:
+	@scripts/install-dependencies build
+	@scripts/build store
+	@mkdir -p $(dir $(STORE_PROGRAM)) && ln -sf ../release/ringfort-store $(STORE_PROGRAM)
 
 build-program:
 	@scripts/install-dependencies build

@@ -1,5 +1,6 @@
 import Access
 import Daemon
+import Glibc
 import JSON
 package import LocalNode
 
@@ -46,6 +47,17 @@ package struct ReadyLine {
         try directory.secretFiles.write(Array(text.utf8), to: path)
     }
 
+    /// Lets a shell find this program, if it was started from a folder that is not on the `PATH`.
+    private static var pathCommand: String? {
+        guard let program = CommandLine.arguments.first, let slash = program.lastIndex(of: "/"),
+            let folder = realpath(String(program[...slash]), nil)
+        else { return nil }
+        defer { free(folder) }
+        let path = String(cString: folder)
+        let searched = (ProcessEnvironment.values["PATH"] ?? "").split(separator: ":")
+        return searched.contains(path[...]) ? nil : "export PATH=\(Quoting.shell(path)):\"$PATH\""
+    }
+
     package func print(json: Bool, dashboard: DashboardLine? = nil) {
         if json {
             let line = JSONValue.object(
@@ -64,7 +76,7 @@ package struct ReadyLine {
                   Swift API  \(url)/v1/AUTH_admin     metrics  \(url)/metrics     health  \(url)/healthcheck
                   Sign in    . \(Quoting.shell(data + "/credentials.env"))
 
-                Try, in another terminal:
+                Try, in another terminal:\(Self.pathCommand.map { "\n  " + $0 } ?? "")
                   . \(Quoting.shell(data + "/credentials.env"))
                   ringfort bucket create demo
                   echo hello | ringfort cp - s3://demo/hello.txt

@@ -65,8 +65,9 @@ class ProgressTests(unittest.TestCase):
         self.assertIn("] 2 of 4 modules: Proxy", self.build("tests", "[1/2] Compiling Proxy A.swift").stdout)
 
     def test_the_program_and_the_tests_are_compiled_alike(self):
-        self.assertEqual([self.build(goal).returncode for goal in ("program", "tests")], [0, 0])
-        program, tests = (self.root / "calls").read_text().splitlines()
+        self.assertEqual([self.build(goal).returncode for goal in ("store", "program", "tests")], [0, 0, 0])
+        store, program, tests = (self.root / "calls").read_text().splitlines()
+        self.assertEqual(store, program + "-store")
         self.assertEqual(program.removesuffix("--product ringfort"), tests.removesuffix(" ".join(BUILD["TESTS"])))
 
     def test_a_wrong_toolchain_is_named_before_anything_is_compiled(self):
