@@ -119,7 +119,7 @@ extension ClusterMap {
         case .changeSettings(let changed):
             settings.merge(changed) { $1 }
             settings = settings.filter { !$0.value.isEmpty }
-            guard settings.json.encoded.count <= Limit.settings else {
+            guard settings.stored.encoded.count <= Limit.settings else {
                 throw MapRefusal("the settings of a cluster have at most \(Limit.settings) bytes")
             }
             return false

@@ -1,7 +1,7 @@
 import Ring
 
 /// The kind of disk that a device is on.
-package enum DeviceClass: String, CaseIterable, Sendable {
+package enum DeviceClass: String, CaseIterable, Codable, Sendable {
     case ssd
     case hdd
 }
@@ -99,16 +99,11 @@ package struct DiskFacts: Equatable, Sendable {
         self.size = size
     }
 
-    var members: [JSONMember] {
-        [
-            deviceClass.map { JSONMember("class", .string($0.rawValue)) },
-            size.map { JSONMember("size", .integer(Int($0))) },
-        ]
-        .compactMap { $0 }
-    }
+    /// These members are part of their device's object.
+    var json: JSONValue { JSONValue(omittingNil: ["class": deviceClass, "size": size]) }
 
-    init(json: JSONValue) {
-        deviceClass = json["class"]?.string.flatMap { DeviceClass(rawValue: $0) }
-        size = json["size"]?.integer.flatMap { $0 > 0 ? Int64($0) : nil }
+    init(_ object: JSONObject) throws {
+        deviceClass = try object["class"]
+        size = try (object["size"] as Int64?).flatMap { $0 > 0 ? $0 : nil }
     }
 }

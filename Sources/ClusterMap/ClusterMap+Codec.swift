@@ -54,12 +54,9 @@ extension ClusterMap {
         guard (Self.firstFormat...Self.format).contains(format) else {
             throw .otherFormat("the cluster map", format, known: Self.format)
         }
-        let json: JSONValue
         let text = try reader.block()
-        do { json = try JSONValue(parsing: text) } catch {
-            throw ClusterMapError("the cluster map is damaged: \(error)")
-        }
-        let policies = try MapPolicy.all(in: json)
+        let object: JSONObject = try Self.reading { try JSONValue(parsing: text).read() }
+        let policies = try Self.reading { try MapPolicy.all(in: object) }
         let rings = policies.count + 2
         let builders = try reader.blocks(rings) { bytes throws(BuilderFileError) in try BuilderFile.decode(bytes) }
         let previous =
@@ -67,43 +64,37 @@ extension ClusterMap {
             ? [] : try reader.blocks(rings) { bytes throws(RingFileError) in try RingFile.decode(bytes) }
         guard reader.isAtEnd else { throw ClusterMapError("the cluster map is damaged: bytes are left over") }
         guard let builders = PerRing(all: builders) else { throw ClusterMapError("the cluster map lacks rings") }
-        try self.init(json, policies: policies, builders: builders, previous: PerRing(all: previous))
+        self = try Self.reading {
+            try ClusterMap(object, policies: policies, builders: builders, previous: PerRing(all: previous))
+        }
+    }
+
+    private static func reading<Value>(_ read: () throws -> Value) throws(ClusterMapError) -> Value {
+        do { return try read() } catch { throw ClusterMapError("the cluster map is damaged: \(error)") }
     }
 
     private init(
-        _ json: JSONValue, policies: [MapPolicy], builders: PerRing<RingBuilder>, previous: PerRing<Ring>?
-    ) throws(ClusterMapError) {
-        guard let version = json["version"]?.integer, version > 0, let clusterID = json["cluster_id"]?.string,
-            let nextDevice = json["next_device"]?.integer, (0...Limit.devices).contains(nextDevice)
-        else { throw ClusterMapError("the cluster map lacks version, cluster_id or next_device") }
-        var nodes: [MapNode] = []
-        for value in json["nodes"]?.array ?? [] {
-            guard let node = MapNode(json: value) else { throw ClusterMapError("the cluster map has a broken node") }
-            nodes.append(node)
-        }
+        _ object: JSONObject, policies: [MapPolicy], builders: PerRing<RingBuilder>, previous: PerRing<Ring>?
+    ) throws {
+        let nextDevice: Int = try object["next_device", where: { (0...Limit.devices).contains($0) }]
+        var nodes: [MapNode] = try object["nodes"]
+        let nodeIDs = Set(nodes.map(\.id))
+        guard nodes.count <= Limit.nodes, nodeIDs.count == nodes.count else { throw object.invalid("nodes") }
         // Maps of before have no numbers.
         if Set(nodes.map(\.number)).count < nodes.count { for index in nodes.indices { nodes[index].number = index } }
-        var devices: [MapDevice] = []
-        let nodeIDs = Set(nodes.map(\.id))
-        for value in json["devices"]?.array ?? [] {
-            guard let device = MapDevice(json: value), device.id < nextDevice,
-                nodeIDs.contains(device.node)
-            else { throw ClusterMapError("the cluster map has a broken device") }
-            devices.append(device)
-        }
-        guard nodes.count <= Limit.nodes, Set(nodes.map(\.id)).count == nodes.count,
+        let devices: [MapDevice] = try object["devices"]
+        guard devices.allSatisfy({ $0.id < nextDevice && nodeIDs.contains($0.node) }),
             Set(devices.map(\.id)).count == devices.count
-        else { throw ClusterMapError("the cluster map has too many nodes, or one twice") }
-        var used: [UsedToken] = []
-        for value in json["used_tokens"]?.array ?? [] { used.append(try UsedToken(json: value)) }
-        self.init(
-            version: UInt64(version), clusterID: clusterID, nodes: nodes, devices: devices, nextDevice: nextDevice,
-            policies: policies, builders: builders, previous: previous, usedTokens: used,
-            recentChanges: (json["recent_changes"]?.array ?? []).compactMap(\.string),
-            encryptsLinks: json["encryption"] == .bool(true), settings: try [String: String].settings(in: json))
-        try listingReplicas.read(json)
+        else { throw object.invalid("devices") }
+        try self.init(
+            version: object["version", where: { $0 > 0 }], clusterID: object["cluster_id"], nodes: nodes,
+            devices: devices, nextDevice: nextDevice, policies: policies, builders: builders, previous: previous,
+            usedTokens: object["used_tokens", default: []], recentChanges: object["recent_changes", default: []],
+            encryptsLinks: object["encryption", default: false],
+            settings: object.has("settings") ? object.settings() : [:])
+        try listingReplicas.read(object)
         if let text = settings.removeValue(forKey: Self.formatsSetting) {
-            guard let level = Int(text) else { throw ClusterMapError("the cluster map has a broken format level") }
+            guard let level = Int(text) else { throw object.invalid("settings.\(Self.formatsSetting)") }
             finishedFormats = FormatLevel(rawValue: level)
         }
     }
@@ -115,107 +106,58 @@ extension ClusterMap {
     }
 
     private var metadata: JSONValue {
-        .object(
-            [
-                JSONMember("version", .integer(Int(version))), JSONMember("cluster_id", .string(clusterID)),
-                JSONMember("nodes", .array(nodes.map(\.json))), JSONMember("devices", .array(devices.map(\.json))),
-                JSONMember("next_device", .integer(nextDevice)),
-                JSONMember("used_tokens", .array(usedTokens.map(\.json))),
-                JSONMember("recent_changes", .array(recentChanges.map { .string($0) })),
-                JSONMember("encryption", .bool(encryptsLinks)),
-                JSONMember("policies", .array(policies.map(\.json))),
-            ] + (storedSettings.isEmpty ? [] : [JSONMember("settings", storedSettings.json)]) + listingReplicas.members)
+        JSONValue(omittingNil: [
+            "version": version, "cluster_id": clusterID, "nodes": nodes.map(\.json), "devices": devices.map(\.json),
+            "next_device": nextDevice, "used_tokens": usedTokens, "recent_changes": recentChanges,
+            "encryption": encryptsLinks, "policies": policies.map(\.json),
+            "settings": storedSettings.isEmpty ? nil : storedSettings,
+        ]).merging(listingReplicas.json)
     }
 }
 
 extension MapPolicy {
     /// Maps of before have none: they have the first one.
-    fileprivate static func all(in json: JSONValue) throws(ClusterMapError) -> [MapPolicy] {
-        guard let values = json["policies"]?.array else { return [.first] }
-        let policies = values.compactMap { MapPolicy(json: $0) }
-        guard policies.count == values.count, (1...ClusterMap.Limit.policies).contains(policies.count),
-            policies.count(where: \.isDefault) == 1
-        else { throw ClusterMapError("the cluster map has a broken storage policy") }
+    fileprivate static func all(in object: JSONObject) throws -> [MapPolicy] {
+        let policies: [MapPolicy] = try object["policies", default: [.first]]
+        guard (1...ClusterMap.Limit.policies).contains(policies.count), policies.count(where: \.isDefault) == 1
+        else { throw object.invalid("policies") }
         return policies
     }
 }
 
-extension UsedToken {
-    fileprivate var json: JSONValue {
-        .object([JSONMember("id", .string(id)), JSONMember("expiry", .integer(expiry)), JSONMember("node", .string(node))])
-    }
-
-    fileprivate init(json: JSONValue) throws(ClusterMapError) {
-        guard let id = json["id"]?.string, let expiry = json["expiry"]?.integer, let node = json["node"]?.string
-        else { throw ClusterMapError("the cluster map has a broken token") }
-        self.init(id: id, expiry: expiry, node: node)
-    }
+// The members that maps and their changes share, with their limits.
+extension JSONObject {
+    func settings() throws -> [String: String] { try self["settings", where: { $0.keys.allSatisfy(MapNode.isName) }] }
+    func host() throws -> String { try self["host", where: { (1...ClusterMap.Limit.host).contains($0.utf8.count) }] }
+    func storagePort() throws -> Int { try self["storage_port", where: { (1...65_535).contains($0) }] }
+    func apiPort() throws -> Int { try self["api_port", where: { (0...65_535).contains($0) }] }
+    func devicePath() throws -> String { try self["path", where: MapDevice.isPath] }
+    func weight() throws -> Double { try self["weight", where: { $0 >= 0 && $0.isFinite }] }
 }
 
-extension [String: String] {
-    fileprivate static func settings(in json: JSONValue) throws(ClusterMapError) -> [String: String] {
-        guard let value = json["settings"] else { return [:] }
-        guard let settings = [String: String](settings: value) else {
-            throw ClusterMapError("the cluster map has a broken setting")
-        }
-        return settings
-    }
-
-    /// Settings by their names, in order: the same ones are the same bytes.
-    package var json: JSONValue { .object(sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) }) }
-
-    /// `nil` when something is no setting.
-    init?(settings json: JSONValue) {
-        guard case .object(let members) = json else { return nil }
-        self.init()
-        for member in members {
-            guard let value = member.value.string, MapNode.isName(member.name) else { return nil }
-            self[member.name] = value
-        }
-    }
-}
-
-extension MapNode {
+extension MapNode: Decodable {
     package var json: JSONValue {
-        .object([
-            JSONMember("id", .string(id)), JSONMember("name", .string(name)), JSONMember("host", .string(host)),
-            JSONMember("storage_port", .integer(storagePort)), JSONMember("api_port", .integer(apiPort)),
-            JSONMember("role", .string(role.rawValue)), JSONMember("region", .integer(region)),
-            JSONMember("zone", .integer(zone)), JSONMember("state", .string(state.rawValue)),
-            JSONMember("number", .integer(number)),
-        ] + cloudMembers)
+        JSONValue(omittingNil: [
+            "id": id, "name": name, "host": host, "storage_port": storagePort, "api_port": apiPort, "role": role,
+            "region": region, "zone": zone, "state": state, "number": number, "cloud_database": cloudDatabase?.text,
+            "control_role": controlRole, "maintenance": isInMaintenance.ifSet,
+            "wire": wireVersion > 0 ? wireVersion : nil, "format_level": joinsWith?.rawValue,
+        ])
     }
 
-    private var cloudMembers: [JSONMember] {
-        [
-            cloudDatabase.map { JSONMember("cloud_database", .string($0.text)) },
-            controlRole.map { JSONMember("control_role", .string($0.rawValue)) },
-            isInMaintenance ? JSONMember("maintenance", .bool(true)) : nil,
-            wireVersion > 0 ? JSONMember("wire", .integer(wireVersion)) : nil,
-            joinsWith.map { JSONMember("format_level", .integer($0.rawValue)) },
-        ].compactMap { $0 }
-    }
-
-    /// `nil` when a member is missing or out of range.
-    package init?(json: JSONValue) {
-        let number = json["number"]?.integer ?? 0
-        guard (0..<ClusterMap.Limit.nodes).contains(number), let id = json["id"]?.string, id.utf8.count == 32,
-            let name = json["name"]?.string, Self.isName(name),
-            let host = json["host"]?.string, (1...ClusterMap.Limit.host).contains(host.utf8.count),
-            let storagePort = json["storage_port"]?.integer, (1...65_535).contains(storagePort),
-            let apiPort = json["api_port"]?.integer, (0...65_535).contains(apiPort),
-            let role = json["role"]?.string.flatMap({ NodeRole(rawValue: $0) }),
-            let region = json["region"]?.integer, region >= 0, let zone = json["zone"]?.integer, zone >= 0,
-            let state = json["state"]?.string.flatMap({ PlaceState(rawValue: $0) })
-        else { return nil }
-        self.init(
-            id: id, name: name, host: host, storagePort: storagePort, apiPort: apiPort, role: role, region: region,
-            zone: zone, state: state, number: number)
-        cloudDatabase = json["cloud_database"]?.string.flatMap { CloudDatabase(text: $0) }
-        controlRole = json["control_role"]?.string.flatMap { ControlRole(rawValue: $0) }
-        isInMaintenance = json["maintenance"] == .bool(true)
-        wireVersion = json["wire"]?.integer ?? 0
-        joinsWith = json["format_level"]?.integer.map { FormatLevel(rawValue: $0) }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        try self.init(
+            id: object["id", where: { $0.utf8.count == 32 }], name: object["name", where: Self.isName],
+            host: object.host(), storagePort: object.storagePort(), apiPort: object.apiPort(), role: object["role"],
+            region: object["region", where: { $0 >= 0 }], zone: object["zone", where: { $0 >= 0 }],
+            state: object["state"], number: object["number", default: 0])
+        guard (0..<ClusterMap.Limit.nodes).contains(number) else { throw object.invalid("number") }
+        if object.has("cloud_database") { cloudDatabase = try object.parse("cloud_database", with: CloudDatabase.init) }
+        controlRole = try object["control_role"]
+        isInMaintenance = try object["maintenance", default: false]
+        wireVersion = try object["wire", default: 0]
+        joinsWith = try (object["format_level"] as Int?).map { FormatLevel(rawValue: $0) }
     }
 
     /// Whether a text can name a node or a device: 1 to 64 letters, digits, `.`, `-` and `_`.
@@ -232,27 +174,23 @@ extension MapNode {
     }
 }
 
-extension MapDevice {
+extension MapDevice: Decodable {
     package var json: JSONValue {
-        .object([
-            JSONMember("id", .integer(id)), JSONMember("node", .string(node)), JSONMember("name", .string(name)),
-            JSONMember("path", .string(path)), JSONMember("weight", .number(weight)),
-            JSONMember("state", .string(state.rawValue)),
-        ] + disk.members + (replacedIn.map { [JSONMember("replaced_in", .integer(Int(clamping: $0)))] } ?? []))
+        JSONValue(fields: ["id": id, "node": node, "name": name, "path": path, "weight": weight, "state": state])
+            .merging(disk.json).merging(JSONValue(omittingNil: ["replaced_in": replacedIn]))
     }
 
-    /// `nil` when a member is missing or out of range.
-    package init?(json: JSONValue) {
-        guard let id = json["id"]?.integer, (0..<ClusterMap.Limit.devices).contains(id),
-            let node = json["node"]?.string, let name = json["name"]?.string, MapNode.isName(name),
-            let path = json["path"]?.string, (1...ClusterMap.Limit.path).contains(path.utf8.count),
-            let weight = json["weight"]?.double, weight >= 0, weight.isFinite,
-            let state = json["state"]?.string.flatMap({ PlaceState(rawValue: $0) })
-        else { return nil }
-        self.init(id: id, node: node, name: name, path: path, weight: weight, state: state)
-        disk = DiskFacts(json: json)
-        replacedIn = json["replaced_in"]?.integer.map { UInt64(clamping: $0) }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        try self.init(
+            id: object["id", where: { (0..<ClusterMap.Limit.devices).contains($0) }], node: object["node"],
+            name: object["name", where: MapNode.isName], path: object.devicePath(), weight: object.weight(),
+            state: object["state"])
+        disk = try DiskFacts(object)
+        replacedIn = try object["replaced_in"]
     }
+
+    static func isPath(_ text: String) -> Bool { (1...ClusterMap.Limit.path).contains(text.utf8.count) }
 }
 
 /// Bytes with a 32-bit length before them, one after the other.

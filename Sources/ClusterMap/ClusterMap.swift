@@ -79,7 +79,7 @@ package struct ClusterMap: Sendable {
 }
 
 /// What a node is for.
-package enum NodeRole: String, CaseIterable, Sendable {
+package enum NodeRole: String, CaseIterable, Codable, Sendable {
     /// Devices, and no API.
     case storage
     /// The API, and no devices.
@@ -91,7 +91,7 @@ package enum NodeRole: String, CaseIterable, Sendable {
 }
 
 /// Whether a node or a device is to be used.
-package enum PlaceState: String, CaseIterable, Sendable {
+package enum PlaceState: String, CaseIterable, Codable, Sendable {
     case active
     /// Its data goes elsewhere; it still serves what it has.
     case draining
@@ -172,7 +172,7 @@ package struct MapDevice: Equatable, Sendable {
 }
 
 /// A join token that has been used, kept until it would have expired.
-package struct UsedToken: Equatable, Sendable {
+package struct UsedToken: Codable, Equatable, Sendable {
     package var id: String
     /// Seconds since 1970.
     package var expiry: Int

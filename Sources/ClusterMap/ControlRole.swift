@@ -1,5 +1,5 @@
 /// How a node takes part in the control plane that a cluster runs for its OpenStack services.
-package enum ControlRole: String, Sendable {
+package enum ControlRole: String, Codable, Sendable {
     /// It runs etcd and PostgreSQL.
     case member
     /// It only uses them, and asks to become a member when one has been removed.

@@ -1,7 +1,5 @@
-import Ring
-
 /// A device whose node has found its disk at another path.
-package struct DeviceMove: Equatable, Sendable {
+package struct DeviceMove: Codable, Equatable, Sendable {
     package var id: Int
     /// The move is refused if the map has another path by then: the device may have been replaced.
     package var from: String
@@ -13,18 +11,6 @@ package struct DeviceMove: Equatable, Sendable {
         self.to = to
     }
 
-    var json: JSONValue {
-        .object([JSONMember("id", .integer(id)), JSONMember("from", .string(from)), JSONMember("to", .string(to))])
-    }
-
-    init?(json: JSONValue) {
-        guard let id = json["id"]?.integer, let from = json["from"]?.string, let to = json["to"]?.string,
-            (1...ClusterMap.Limit.path).contains(to.utf8.count)
-        else { return nil }
-        self.init(id: id, from: from, to: to)
-    }
-
-    /// Whether the map still has the device at its former path.
     package func applies(to device: MapDevice) -> Bool { device.id == id && device.path == from }
 }
 

@@ -148,20 +148,19 @@ package struct ListingReplicas {
     }
 
     /// What the stored map says about the listings.
-    var members: [JSONMember] {
+    var json: JSONValue {
         let added = map.addedListingReplicas
-        return [
-            map.listingsAreOnSSDs ? JSONMember("listings_on_ssds", .bool(true)) : nil,
-            added > 0 ? JSONMember("added_listing_replicas", .integer(added)) : nil,
-        ].compactMap { $0 }
+        return JSONValue(omittingNil: [
+            "listings_on_ssds": map.listingsAreOnSSDs.ifSet, "added_listing_replicas": added > 0 ? added : nil,
+        ])
     }
 
-    /// Reads `members`.
-    mutating func read(_ json: JSONValue) throws(ClusterMapError) {
-        let added = json["added_listing_replicas"]?.integer ?? 0
-        guard added >= 0, added < count else { throw ClusterMapError("the cluster map has a broken replica count") }
+    /// Reads the members of `json`.
+    mutating func read(_ object: JSONObject) throws {
+        let added = try object["added_listing_replicas", default: 0]
+        guard added >= 0, added < count else { throw object.invalid("added_listing_replicas") }
         map.addedListingReplicas = added
-        map.listingsAreOnSSDs = json["listings_on_ssds"] == .bool(true)
+        map.listingsAreOnSSDs = try object["listings_on_ssds", default: false]
     }
 }
 

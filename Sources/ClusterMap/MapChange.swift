@@ -113,7 +113,7 @@ package struct ChangedMap: Sendable {
 }
 
 /// What a change has done, for who asked for it.
-package struct ChangeResult: Equatable, Sendable {
+package struct ChangeResult: Decodable, Equatable, Sendable {
     package var version: UInt64
     /// Replicas of partitions that move, for the rings in the order of `RingNames`.
     package var moved: [Int]
@@ -130,19 +130,20 @@ package struct ChangeResult: Equatable, Sendable {
     }
 
     package var json: JSONValue {
-        .object([
-            JSONMember("version", .integer(Int(version))), JSONMember("moved", Self.members(moved)),
-            JSONMember("unmoved", Self.members(unmoved)), JSONMember("resting", Self.members(resting)),
+        JSONValue(fields: [
+            "version": version, "moved": Self.members(moved), "unmoved": Self.members(unmoved),
+            "resting": Self.members(resting),
         ])
     }
 
-    package init?(json: JSONValue) {
-        guard let version = json["version"]?.integer, version > 0 else { return nil }
-        func numbers(_ name: String) -> [Int] {
-            RingNames.first(ClusterMap.Limit.policies + 2).compactMap { json[name]?[$0]?.integer }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        func numbers(_ name: String) throws -> [Int] {
+            let byRing: [String: Int] = try object[name, default: [:]]
+            return RingNames.first(ClusterMap.Limit.policies + 2).compactMap { byRing[$0] }
         }
-        self.init(
-            version: UInt64(version), moved: numbers("moved"), unmoved: numbers("unmoved"),
+        try self.init(
+            version: object["version", where: { $0 > 0 }], moved: numbers("moved"), unmoved: numbers("unmoved"),
             resting: numbers("resting"))
     }
 

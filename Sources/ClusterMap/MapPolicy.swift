@@ -1,7 +1,7 @@
 package import Ring
 
 /// One way to keep objects, with a ring of its own. A container has one from its first day to its last, by index: a removed policy keeps its place.
-package struct MapPolicy: Equatable, Sendable {
+package struct MapPolicy: Decodable, Equatable, Sendable {
     /// As clients name it, in any case.
     package var name: String
     /// Further names.
@@ -24,7 +24,7 @@ package struct MapPolicy: Equatable, Sendable {
     /// Set once its replicas have been raised. Its ring follows as devices allow; see `ReplicaGrowth`.
     package var targetReplicas: Int?
 
-    package enum Compression: String, Sendable {
+    package enum Compression: String, Codable, Sendable {
         case lz4
     }
 
@@ -52,41 +52,27 @@ package struct MapPolicy: Equatable, Sendable {
     package var names: [String] { [name] + aliases }
 
     package var json: JSONValue {
-        .object([
-            JSONMember("name", .string(name)), JSONMember("aliases", .array(aliases.map { .string($0) })),
-            JSONMember("default", .bool(isDefault)), JSONMember("deprecated", .bool(isDeprecated)),
-            JSONMember("consistency", .string(isEventual ? Self.eventual : Self.strong)),
-        ] + optionalMembers.compactMap { $0 })
+        JSONValue(omittingNil: [
+            "name": name, "aliases": aliases, "default": isDefault, "deprecated": isDeprecated,
+            "consistency": isEventual ? Self.eventual : Self.strong, "erasure": erasure?.description,
+            "compression": compression, "class": deviceClass, "removed": isRemoved.ifSet,
+            "target_replicas": targetReplicas,
+        ])
     }
 
-    private var optionalMembers: [JSONMember?] {
-        [
-            erasure.map { JSONMember("erasure", .string($0.description)) },
-            compression.map { JSONMember("compression", .string($0.rawValue)) },
-            deviceClass.map { JSONMember("class", .string($0.rawValue)) },
-            isRemoved ? JSONMember("removed", .bool(true)) : nil,
-            targetReplicas.map { JSONMember("target_replicas", .integer($0)) },
-        ]
-    }
-
-    /// `nil` when a member is missing or no name.
-    package init?(json: JSONValue) {
-        guard let name = json["name"]?.string, let aliases = json["aliases"]?.array?.compactMap(\.string),
-            ([name] + aliases).allSatisfy({ MapNode.isName($0) }), aliases.count < ClusterMap.Limit.policies,
-            let consistency = json["consistency"]?.string, [Self.eventual, Self.strong].contains(consistency)
-        else { return nil }
-        let erasure = json["erasure"]?.string.flatMap { ErasureScheme($0) }
-        guard json["erasure"] == nil || erasure != nil && consistency == Self.strong else { return nil }
-        let compression = json["compression"]?.string.flatMap { Compression(rawValue: $0) }
-        guard json["compression"] == nil || compression != nil else { return nil }
-        self.init(
-            name: name, aliases: aliases, isDefault: json["default"] == .bool(true),
-            isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual, erasure: erasure,
-            compression: compression, deviceClass: DiskFacts(json: json).deviceClass)
-        guard json["class"] == nil || deviceClass != nil else { return nil }
-        isRemoved = json["removed"] == .bool(true)
-        targetReplicas = json["target_replicas"]?.integer
-        guard ReplicaGrowth.range.contains(targetReplicas ?? 1) else { return nil }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        let erasure = try object.has("erasure") ? object.parse("erasure") { ErasureScheme($0) } : nil
+        let allowed = erasure == nil ? [Self.eventual, Self.strong] : [Self.strong]
+        let consistency: String = try object["consistency", where: allowed.contains]
+        try self.init(
+            name: object["name", where: MapNode.isName],
+            aliases: object["aliases", where: { $0.count < ClusterMap.Limit.policies && $0.allSatisfy(MapNode.isName) }],
+            isDefault: object["default", default: false], isDeprecated: object["deprecated", default: false],
+            isEventual: consistency == Self.eventual, erasure: erasure, compression: object["compression"],
+            deviceClass: object["class"])
+        isRemoved = try object["removed", default: false]
+        targetReplicas = try object["target_replicas", where: { ReplicaGrowth.range.contains($0 ?? 1) }]
     }
 }
 

@@ -315,10 +315,14 @@ package final class MapService: Sendable {
         case .changeMap(let change):
             let bytes = Array(change.readableBytesView)
             blocking(changes, call) { service in
-                guard let json = try? JSONValue(parsing: bytes), let change = MapChange(json: json) else {
-                    throw MapRefusal("this version does not support the change")
-                }
-                let result = try MapChanger(service).change(change, checked: json["checked"]?.integer)
+                let change: MapChange
+                let checked: Int?
+                do {
+                    let json = try JSONValue(parsing: bytes)
+                    change = try json.read()
+                    checked = try json.read(as: JSONObject.self)["checked"]
+                } catch { throw MapRefusal("this version does not support the change: \(error)") }
+                let result = try MapChanger(service).change(change, checked: checked)
                 return .mapChanged(ByteBuffer(bytes: result.json.encoded))
             }
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,

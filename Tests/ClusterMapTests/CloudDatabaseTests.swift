@@ -1,3 +1,4 @@
+import JSON
 import Testing
 
 @testable import ClusterMap
@@ -9,7 +10,7 @@ struct CloudDatabaseTests {
         _ database: CloudDatabase?, of node: String, in map: ClusterMap, force: Bool = false
     ) throws -> ClusterMap {
         let change = MapChange.setCloudDatabase(node: node, database, force: force)
-        #expect(MapChange(json: change.json) == change)
+        #expect(try change.json.read(as: MapChange.self) == change)
         let changed = try map.applying(change, id: "\(map.version)", now: 1_000_002).map
         return try ClusterMap(decoding: changed.encoded())
     }

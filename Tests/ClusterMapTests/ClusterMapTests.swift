@@ -282,11 +282,11 @@ struct ClusterMapTests {
             .changeSettings(["read-only": "yes", "read-only.except": ""]),
         ]
         for change in changes {
-            #expect(MapChange(json: try JSONValue(parsing: change.json.encoded)) == change)
+            #expect(try JSONValue(parsing: change.json.encoded).read(as: MapChange.self) == change)
         }
-        #expect(MapChange(json: .object([])) == nil)
-        #expect(MapChange(json: .object([JSONMember("change", .string("drain-node"))])) == nil)
-        #expect(MapChange(json: MapChange.forgetNodes(names: []).json) == nil)
+        #expect(throws: InvalidValue.self) { try JSONValue.object([]).read(as: MapChange.self) }
+        #expect(throws: InvalidValue.self) { try JSONValue(fields: ["change": "drain-node"]).read(as: MapChange.self) }
+        #expect(throws: InvalidValue.self) { try MapChange.forgetNodes(names: []).json.read(as: MapChange.self) }
     }
 
     @Test func settingsAreKeptByName() throws {

@@ -1,3 +1,4 @@
+import JSON
 import Testing
 
 @testable import ClusterMap
@@ -19,7 +20,7 @@ struct ControlRoleTests {
     }
 
     private mutating func apply(_ change: MapChange) throws {
-        #expect(MapChange(json: change.json) == change)
+        #expect(try change.json.read(as: MapChange.self) == change)
         map = try ClusterMap(decoding: map.applying(change, id: "\(map.version)", now: 1_000_002).map.encoded())
     }
 

@@ -1,4 +1,5 @@
 import Daemon
+import JSON
 import Testing
 
 @testable import ClusterMap
@@ -7,7 +8,7 @@ struct FormatLevelTests {
     private let ids = [ClusterMapTests.first, ClusterMapTests.second]
 
     private func apply(_ change: MapChange, to map: ClusterMap) throws -> ClusterMap {
-        let sent = try #require(MapChange(json: change.json))
+        let sent = try change.json.read(as: MapChange.self)
         return try ClusterMap(decoding: map.applying(sent, id: "\(map.version)", now: 1_000_002).map.encoded())
     }
 

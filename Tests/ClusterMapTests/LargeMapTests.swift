@@ -35,7 +35,7 @@ struct LargeMapTests {
     }
 
     private static func apply(_ change: MapChange, to map: ClusterMap) throws -> ClusterMap {
-        var map = try map.applying(try #require(MapChange(json: change.json)), id: "\(map.version)", now: 1).map
+        var map = try map.applying(try change.json.read(as: MapChange.self), id: "\(map.version)", now: 1).map
         for _ in 0..<6 { map = try map.applying(.rebalance(settled: true), id: "\(map.version)", now: 1).map }
         return try ClusterMap(decoding: map.encoded())
     }

@@ -91,9 +91,9 @@ struct PolicyTests {
         for change: MapChange in [
             .addPolicy(policy, replicas: 5), .addPolicy(policy, replicas: nil), .changePolicy(name: "x", policy),
         ] {
-            #expect(MapChange(json: change.json) == change)
+            #expect(try change.json.read(as: MapChange.self) == change)
         }
         let bad = MapPolicy(name: "no name")
-        #expect(MapChange(json: MapChange.addPolicy(bad, replicas: nil).json) == nil)
+        #expect(throws: InvalidValue.self) { try MapChange.addPolicy(bad, replicas: nil).json.read(as: MapChange.self) }
     }
 }

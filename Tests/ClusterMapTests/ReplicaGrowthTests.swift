@@ -6,7 +6,7 @@ import Testing
 
 struct ReplicaGrowthTests {
     private func change(_ map: inout ClusterMap, _ change: MapChange) throws {
-        let sent = try #require(MapChange(json: change.json))
+        let sent = try change.json.read(as: MapChange.self)
         let changed = try map.applying(sent, id: "change \(map.version)", now: 1_000_001).map
         map = try ClusterMap(decoding: changed.encoded())
     }

@@ -98,7 +98,9 @@ struct JoinCommand: ServingCommand {
             let devices = try placement.newDevices(in: directory, usualCount: 1)
             if token.claim.role != NodeRole.storage.tokenCode { try Joining.expectFree(places, process) }
             let answer = try askIn(token, node: file.node)
-            guard let identity = ClusterIdentity(json: answer.identity) else { throw MembershipError.foreignJoinAnswer }
+            guard let identity = try ClusterIdentity(json: answer.identity) else {
+                throw MembershipError.foreignJoinAnswer
+            }
             member = try Member(
                 directory: directory, identity: identity, nodeID: file.node, places: places, process: process,
                 parts: parts)

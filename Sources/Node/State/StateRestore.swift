@@ -202,7 +202,7 @@ package struct StateRestore {
             let content = copy.manifest.open(with: key)?["cluster.json"]
         else { throw CommandError("this is not the recovery key of the store on these disks. Nothing was changed") }
         let json = try JSONValue(parsing: try copies.read(content, of: copy, PieceCoder(key)))
-        guard let identity = ClusterIdentity(json: json, unwrappingWith: [key.keys]) else {
+        guard let identity = try ClusterIdentity(json: json, unwrappingWith: [key.keys]) else {
             throw CommandError("a newer ringfort wrote \(copy.folder). Start that one")
         }
         return (identity, copy)

@@ -113,9 +113,9 @@ package struct ClusterClient {
         ).wait()
         switch reply {
         case .mapChanged(let bytes):
-            guard let json = try? JSONValue(parsing: bytes.readableBytesView), let result = ChangeResult(json: json)
-            else { throw CommandError("the store sent an invalid response") }
-            return result
+            do { return try JSONValue(parsing: bytes.readableBytesView).read() } catch {
+                throw CommandError("the store sent an invalid response: \(error)")
+            }
         case .failed(let failure) where failure.reason == .refused: throw CommandError(failure.detail)
         case .failed(let failure):
             throw CommandError("the operation failed: \(failure.reason) \(failure.detail)")

@@ -33,7 +33,7 @@ extension ClusterDirectory {
         }
         for path in paths(matching: ["cluster.json"], isCurrent: false) {
             let json = try AtomicFile.read(path, limit: DataFile.maxLength).flatMap { try? JSONValue(parsing: $0) }
-            guard var former = json.flatMap({ ClusterIdentity(json: $0) }) else { continue }
+            guard var former = json.flatMap({ try? ClusterIdentity(json: $0) }) else { continue }
             try former.wrap(with: wrapping)
             try SecretFiles.replace(path, with: former.stored, erasing: true)
         }

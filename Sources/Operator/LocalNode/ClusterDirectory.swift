@@ -43,36 +43,48 @@ extension ClusterIdentity {
         }
     }
 
-    private var plainMembers: [JSONMember] {
-        let texts = ([key] + formerKeys).map { JSONValue.string(String(decoding: ByteText.hex($0), as: UTF8.self)) }
-        return [JSONMember("key", texts[0])]
-            + (formerKeys.isEmpty ? [] : [JSONMember("former_keys", .array(Array(texts[1...])))])
+    private var plainMembers: JSONValue {
+        let former = formerKeys.isEmpty ? nil : formerKeys.map(Self.hex)
+        return JSONValue(omittingNil: ["key": Self.hex(key), "former_keys": former])
     }
 
-    private func encode(version: Int, keys: [JSONMember]) -> JSONValue {
-        let salts = [
-            JSONMember("hash_prefix", .string(String(decoding: hashPrefix, as: UTF8.self))),
-            JSONMember("hash_suffix", .string(String(decoding: hashSuffix, as: UTF8.self))),
-        ]
-        let generation = keyGeneration > 0 ? [JSONMember("key_generation", .integer(keyGeneration))] : []
-        let names = [JSONMember("version", .integer(version)), JSONMember("cluster_id", .string(clusterID))]
-        return .object(names + keys + salts + generation)
+    static func hex(_ bytes: [UInt8]) -> String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }
+
+    private func encode(version: Int, keys: JSONValue) -> JSONValue {
+        let rest = JSONValue(omittingNil: [
+            "hash_prefix": String(decoding: hashPrefix, as: UTF8.self),
+            "hash_suffix": String(decoding: hashSuffix, as: UTF8.self),
+            "key_generation": keyGeneration > 0 ? keyGeneration : nil,
+        ])
+        return JSONValue(fields: ["version": version, "cluster_id": clusterID]).merging(keys).merging(rest)
     }
 
     static let version = 1
 
     /// `nil` when it is not of a known version, or is wrapped and none of `keys` opens it.
-    package init?(json: JSONValue, unwrappingWith keys: [ClusterKey] = []) {
-        let former = json["former_keys"]?.array?.compactMap { $0.string.flatMap { ByteText.bytes(hex: $0.utf8) } } ?? []
-        guard let version = json["version"]?.integer, Self.knows(version), let id = json["cluster_id"]?.string,
-            let (key, former) = json.bytes(hex: "key").map({ ($0, former) }) ?? Self.unwrapKeys(in: json, with: keys),
-            let prefix = json["hash_prefix"]?.string, let suffix = json["hash_suffix"]?.string
+    /// Throws `InvalidValue` if it is damaged.
+    package init?(json: JSONValue, unwrappingWith keys: [ClusterKey] = []) throws {
+        let object: JSONObject = try json.read()
+        let version: Int = try object["version"]
+        let isWrapped = object.has("wrapped_key")
+        guard Self.knows(version),
+            let (key, former) = try isWrapped ? Self.unwrapKeys(in: object, with: keys) : Self.plainKeys(in: object)
         else { return nil }
-        self.init(clusterID: id, key: key, hashPrefix: Array(prefix.utf8), hashSuffix: Array(suffix.utf8))
+        try self.init(
+            clusterID: object["cluster_id"], key: key, hashPrefix: Array((object["hash_prefix"] as String).utf8),
+            hashSuffix: Array((object["hash_suffix"] as String).utf8))
         formerKeys = former
-        wrappedKey = json.bytes(hex: "wrapped_key")
-        keyGeneration = json["key_generation"]?.integer ?? 0
+        if isWrapped { wrappedKey = try object.hex("wrapped_key") }
+        keyGeneration = try object["key_generation", default: 0]
         if version != Self.version { finishedFormats = FormatLevel(rawValue: version) }
+    }
+
+    private static func plainKeys(in object: JSONObject) throws -> (key: [UInt8], former: [[UInt8]]) {
+        let former = try object["former_keys", default: [String]()].map { text in
+            guard let key = ByteText.bytes(hex: text.utf8) else { throw object.invalid("former_keys") }
+            return key
+        }
+        return (try object.hex("key"), former)
     }
 
     fileprivate static func knows(_ found: Int) -> Bool {
@@ -161,12 +173,12 @@ package struct ClusterDirectory: Sendable {
         if !ClusterIdentity.knows(json["version"]?.integer ?? 0) {
             try json.requireVersion(FormatLevel.current.rawValue, of: file("cluster.json"))
         }
-        let isWrapped = json["wrapped_key"] != nil
-        let keys = try isWrapped ? WrappingKey.openers() : []
-        guard let identity = ClusterIdentity(json: json, unwrappingWith: keys) else {
-            guard !isWrapped else { throw WrappingKey.missing(for: file("cluster.json")) }
-            throw CommandError("\(file("cluster.json")) is damaged")
+        let keys = try json["wrapped_key"] == nil ? [] : WrappingKey.openers()
+        let identity: ClusterIdentity?
+        do { identity = try ClusterIdentity(json: json, unwrappingWith: keys) } catch {
+            throw CommandError("\(file("cluster.json")) is damaged: \(error)")
         }
+        guard let identity else { throw WrappingKey.missing(for: file("cluster.json")) }
         return identity
     }
 

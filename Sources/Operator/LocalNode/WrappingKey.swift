@@ -66,21 +66,20 @@ extension ClusterIdentity {
     }
 
     /// What takes the place of `key` and `former_keys`.
-    func wrappedMembers(_ wrappedKey: [UInt8]) throws -> [JSONMember] {
-        let fields = [
-            "wrapped_key": wrappedKey, "recoverable_key": try recoveryKey.keys.box(Self.purpose).seal(key, context: []),
-            "wrapped_former_keys": try accessKey.box(Self.purpose).seal(Array(formerKeys.joined()), context: []),
-        ]
-        return fields.sorted { $0.key < $1.key }.map {
-            JSONMember($0.key, .string(String(decoding: ByteText.hex($0.value), as: UTF8.self)))
-        }
+    func wrappedMembers(_ wrappedKey: [UInt8]) throws -> JSONValue {
+        let recoverable = try recoveryKey.keys.box(Self.purpose).seal(key, context: [])
+        let former = try accessKey.box(Self.purpose).seal(Array(formerKeys.joined()), context: [])
+        return JSONValue(fields: [
+            "recoverable_key": Self.hex(recoverable), "wrapped_former_keys": Self.hex(former),
+            "wrapped_key": Self.hex(wrappedKey),
+        ])
     }
 
     /// `nil` if none of the keys opens them.
-    static func unwrapKeys(in json: JSONValue, with keys: [ClusterKey]) -> (key: [UInt8], former: [[UInt8]])? {
-        let boxes = ["wrapped_key", "recoverable_key"].compactMap { json.bytes(hex: $0) }
+    static func unwrapKeys(in object: JSONObject, with keys: [ClusterKey]) throws -> (key: [UInt8], former: [[UInt8]])? {
+        let boxes = try [object.hex("wrapped_key"), object.hex("recoverable_key")]
         guard let key = keys.flatMap({ key in boxes.compactMap { unwrap($0, with: key) } }).first,
-            let former = json.bytes(hex: "wrapped_former_keys").flatMap({ unwrap($0, with: ClusterKey(secret: key)) })
+            let former = unwrap(try object.hex("wrapped_former_keys"), with: ClusterKey(secret: key))
         else { return nil }
         return (key, stride(from: 0, to: former.count, by: key.count).map { Array(former[$0...].prefix(key.count)) })
     }
@@ -88,8 +87,4 @@ extension ClusterIdentity {
     private static func unwrap(_ sealed: [UInt8], with key: ClusterKey) -> [UInt8]? {
         try? key.box(purpose).open(sealed, context: [])
     }
-}
-
-extension JSONValue {
-    func bytes(hex member: String) -> [UInt8]? { self[member]?.string.flatMap { ByteText.bytes(hex: $0.utf8) } }
 }

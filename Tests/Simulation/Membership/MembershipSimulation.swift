@@ -249,9 +249,9 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
         let call = RelayedCall(eventLoop: process.loop, deadline: .distantFuture) { [self] reply in
             guard case .mapChanged(let bytes) = reply else { return timeline.add("\(change): \(reply)") }
             attempt {
-                let result = ChangeResult(json: try JSONValue(parsing: Array(bytes.readableBytesView)))
-                timeline.add("\(change) is acknowledged in map \(result?.version ?? 0)")
-                try history.checkAcknowledged(change, version: result?.version ?? 0)
+                let result: ChangeResult = try JSONValue(parsing: bytes.readableBytesView).read()
+                timeline.add("\(change) is acknowledged in map \(result.version)")
+                try history.checkAcknowledged(change, version: result.version)
                 acknowledged += 1
             }
         }

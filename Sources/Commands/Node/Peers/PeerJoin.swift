@@ -60,7 +60,7 @@ package struct PeerJoin {
     }
 
     package func run(_ invitation: Invitation) throws {
-        guard let identity = ClusterIdentity(json: invitation.answer.identity) else {
+        guard let identity = try ClusterIdentity(json: invitation.answer.identity) else {
             throw MembershipError.foreignJoinAnswer
         }
         let cluster = ClusterClient(

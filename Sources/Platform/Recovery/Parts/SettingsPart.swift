@@ -80,7 +80,7 @@ package struct SettingsPart: CopyPart {
             recovery.count(names.count, as: "\(kind)s")
         }
         let names = Set(own.policies.flatMap(\.names).map { $0.lowercased() })
-        for policy in records.compactMap({ $0["policy"].flatMap { MapPolicy(json: $0) } })
+        for policy in try records.compactMap({ try $0["policy"]?.read(as: MapPolicy.self) })
         where !names.contains(policy.name.lowercased()) {
             let form = policy.erasure.map { "erasure coding \($0.description)" } ?? "replicas"
             recovery.note(
