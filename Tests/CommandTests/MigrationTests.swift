@@ -128,7 +128,9 @@ struct MigrationTests {
         #expect(report.lines.last == "The move is not complete.")
     }
 
-    private func identities(by accessKey: String) throws -> MinIOIdentities {
+    private func identities(by accessKey: String, expiry: JSONValue = "2033-05-18T03:33:20Z") throws
+        -> MinIOIdentities
+    {
         let allow = #"{"Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]}]}"#
         let files = [
             "policies": #"{"readwrite":\#(allow),"readonly":\#(allow)}"#,
@@ -146,10 +148,15 @@ struct MigrationTests {
             """,
         ]
         return try MinIOIdentities(exportedBy: accessKey, now: ObjectTime(seconds: 1_700_000_000)) { key in
-            JSONValue(omittingNil: ["expiration": key == "K6" ? "2033-05-18T03:33:20Z" : nil])
+            JSONValue(omittingNil: ["expiration": key == "K6" ? expiry : nil])
         } file: { path in
             files.first { path == "iam-assets/\($0.key).json" }.map { Array($0.value.utf8) }
         }
+    }
+
+    @Test func anExpiryOfTheWrongTypeIsNotTakenForNone() {
+        let error = #expect(throws: (any Error).self) { try identities(by: "root", expiry: 2_000_000_000) }
+        #expect(error.map { "\($0)".hasSuffix("K6: 'expiration' is not of type 'string'") } == true)
     }
 
     @Test func anExportGivesNobodyMoreRights() throws {

@@ -113,12 +113,12 @@ struct AlertCommand: ParsableCommand {
             let state = try options.askAlerts { try $0.state() }
             guard !options.json else {
                 let list = state.channels.values.map { channel -> JSONValue in
-                    [
-                        "name": channel.name.stored, "kind": channel.kind.stored,
-                        "destination": channel.destination.stored, "failure": state.failures[channel.id].stored,
-                    ]
+                    JSONValue(fields: [
+                        "name": channel.name, "kind": channel.kind, "destination": channel.destination,
+                        "failure": state.failures[channel.id],
+                    ])
                 }
-                return print(JSONValue.object([JSONMember("channels", .array(list))]).text)
+                return print(JSONValue(fields: ["channels": list]).text)
             }
             var table = TextTable("NAME", "KIND", "DESTINATION")
             for channel in state.channels.values {
@@ -151,7 +151,7 @@ struct AlertCommand: ParsableCommand {
                 throw CommandError("there is no channel: create one with `ringfort alert create`")
             }
             if options.json {
-                print(JSONValue.object([JSONMember("tests", results.stored)]).text)
+                print(JSONValue(fields: ["tests": results]).text)
             } else {
                 for result in results {
                     print("\(result.channel), from \(result.node): \(result.failure.map { "failed: \($0)" } ?? "sent")")
@@ -202,7 +202,7 @@ extension RunningStoreOptions {
             try change(&state)
             return try client.store(state)
         }
-        guard !json else { return print(JSONValue.object([JSONMember("pending_nodes", missed.stored)]).text) }
+        guard !json else { return print(JSONValue(fields: ["pending_nodes": missed]).text) }
         print(done)
         if !missed.isEmpty { print("These nodes have not received the change yet: \(missed.joined(separator: ", ")).") }
     }

@@ -54,21 +54,13 @@ package struct DeviceCommand: ParsableCommand {
             func held(_ id: Int) -> [Int] { parts.all.map { $0.indices.contains(id) ? $0[id] : 0 } }
             if options.json {
                 let list = map.devices.map { device -> JSONValue in
-                    guard case .object(let members) = device.json else { return .null }
-                    return .object(
-                        members + [
-                            JSONMember("node_name", .string(map.node(device.node)?.name ?? "")),
-                            JSONMember(
-                                "partitions",
-                                .object(
-                                    zip(RingNames.first(parts.all.count), held(device.id)).map {
-                                        JSONMember($0, .integer($1))
-                                    })),
-                        ])
+                    let counts = zip(RingNames.first(parts.all.count), held(device.id))
+                    let partitions = JSONValue.object(counts.map { JSONMember($0, .integer($1)) })
+                    return device.json.adding([
+                        "node_name": map.node(device.node)?.name ?? "", "partitions": partitions,
+                    ])
                 }
-                let value = JSONValue.object([
-                    JSONMember("version", .integer(Int(map.version))), JSONMember("devices", .array(list)),
-                ])
+                let value = JSONValue(fields: ["version": map.version, "devices": list])
                 return print(value.text)
             }
             let rings = RingNames.first(parts.all.count).joined(separator: ", ")

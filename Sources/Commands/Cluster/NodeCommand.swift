@@ -35,10 +35,7 @@ struct NodeCommand: ParsableCommand {
         func run() throws {
             let map = try options.ask { try $0.map() }
             if options.json {
-                let value = JSONValue.object([
-                    JSONMember("version", .integer(Int(map.version))),
-                    JSONMember("nodes", .array(map.nodes.map(\.json))),
-                ])
+                let value = JSONValue(fields: ["version": map.version, "nodes": map.nodes.map(\.json)])
                 return print(value.text)
             }
             var table = TextTable("NAME", "ROLE", "ADDRESS", "API", "REGION", "ZONE", "DEVICES", "STATE")

@@ -44,7 +44,7 @@ extension RebalanceCommand {
                 } while !runner.isLate
                 throw CommandError("the replicas do not agree yet: \(obstacles.joined(separator: "; "))")
             }
-            print(options.json ? JSONValue.object([JSONMember("agree", .bool(true))]).text : "All replicas agree.")
+            print(options.json ? JSONValue(fields: ["agree": true]).text : "All replicas agree.")
         }
 
         /// Runs each worker once on all nodes, and returns what is left to do.

@@ -54,16 +54,13 @@ struct RingFileStatus {
 
     var json: JSONValue {
         let rows = processes.map { name, formats -> JSONValue in
-            .object([
-                JSONMember("name", .string(name)),
-                JSONMember("version", formats.map { .string("\($0.known)") } ?? .null),
-                JSONMember("format_level", formats.map { .integer($0.written.rawValue) } ?? .null),
+            JSONValue(fields: [
+                "name": name, "version": formats.map { "\($0.known)" }, "format_level": formats?.written.rawValue,
             ])
         }
-        return .object([
-            JSONMember("version", .string("\(FormatLevel.current)")), JSONMember("finished", .bool(isFinished)),
-            JSONMember("format_level", .integer(formats.rawValue)), JSONMember("rollback_possible", .bool(!isBegun)),
-            JSONMember("obstacles", .array(obstacles.map { .string($0) })), JSONMember("processes", .array(rows)),
+        return JSONValue(fields: [
+            "version": "\(FormatLevel.current)", "finished": isFinished, "format_level": formats.rawValue,
+            "rollback_possible": !isBegun, "obstacles": obstacles, "processes": rows,
         ])
     }
 

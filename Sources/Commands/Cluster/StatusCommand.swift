@@ -143,23 +143,15 @@ private struct StatusReport {
         let usage = ProcessUsage.sample(directory: "/proc/\(process)")
         let devices = nodes.flatMap { view in
             (view.status?.devices ?? []).map { device -> JSONValue in
-                guard case .object(let members) = device.json else { return .null }
-                let saved = JSONMember("compression_saved_bytes", .integer(Int(view.savedBytes[device.device] ?? 0)))
-                return .object(members + [saved, JSONMember("node", .string(view.node.name))])
+                let saved = view.savedBytes[device.device] ?? 0
+                return device.json.adding(["compression_saved_bytes": saved, "node": view.node.name])
             }
         }
-        let value = JSONValue.object([
-            JSONMember("process", .integer(process)),
-            JSONMember("resident_bytes", .integer(Int(usage.residentBytes))),
-            JSONMember("anonymous_bytes", .integer(Int(usage.anonymousBytes))),
-            JSONMember("map_version", .integer(Int(map.version))),
-            JSONMember("encryption", .string(map.encryptsLinks ? "on" : "off")),
-            JSONMember("nodes", .array(nodes.map(\.json))),
-            JSONMember("devices", .array(devices)),
-            JSONMember("capacity", capacity.json), JSONMember("healthy", .bool(problems.isEmpty)),
-            JSONMember("problems", .array(problems.map(\.stored))),
-            JSONMember("notes", .array(findings.filter { !$0.isProblem }.map(\.stored))),
-            JSONMember("warnings", .array(warnings(map, nodes).map { .string($0) })),
+        let value = JSONValue(fields: [
+            "process": process, "resident_bytes": usage.residentBytes, "anonymous_bytes": usage.anonymousBytes,
+            "map_version": map.version, "encryption": map.encryptsLinks ? "on" : "off", "nodes": nodes.map(\.json),
+            "devices": devices, "capacity": capacity.json, "healthy": problems.isEmpty, "problems": problems,
+            "notes": findings.filter { !$0.isProblem }, "warnings": warnings(map, nodes),
         ])
         return value.with(cloud.readinessMembers)
     }

@@ -47,10 +47,7 @@ extension WorkersCommand {
                     if !options.store.json { print("\(wait ? "Finished" : "Started") a pass of \(name).") }
                 }
                 guard options.store.json else { return }
-                let result: JSONValue = .object([
-                    JSONMember("workers", .array(names.map { .string($0) })),
-                    JSONMember("nodes", .array(nodes.map { .string($0.name) })), JSONMember("finished", .bool(wait)),
-                ])
+                let result = JSONValue(fields: ["workers": names, "nodes": nodes.map(\.name), "finished": wait])
                 print(result.text)
             }
         }

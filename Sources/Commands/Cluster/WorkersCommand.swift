@@ -114,8 +114,8 @@ struct WorkersCommand: ParsableCommand {
     private static func show(_ found: [(node: String?, workers: [WorkerReport])], json: Bool) {
         if json {
             let workers = found.flatMap { node, workers in workers.map { $0.json(of: node) } }
-            let value = JSONValue.object([JSONMember("workers", .array(workers))])
-            return print(String(decoding: value.encoded, as: UTF8.self))
+            let value = JSONValue(fields: ["workers": workers])
+            return print(value.text)
         }
         print("WORKER            STATE    DONE                  RATE          PACE          LEFT     ERRORS  DOING")
         for (node, workers) in found {
@@ -216,15 +216,10 @@ extension WorkerReport {
     }
 
     package func json(of node: String?) -> JSONValue {
-        func number(_ value: Int64?) -> JSONValue { value.map { .integer(Int($0)) } ?? .null }
-        return .object(
-            (node.map { [JSONMember("node", .string($0))] } ?? []) + [
-                JSONMember("name", .string(name)), JSONMember("state", .string(state)),
-                JSONMember("activity", .string(activity)), JSONMember("unit", .string(unit)),
-                JSONMember("done", number(done)), JSONMember("total", number(total)), JSONMember("rate", number(rate)),
-                JSONMember("seconds_left", number(secondsLeft)), JSONMember("pace", number(pace)),
-                JSONMember("errors", number(errors)), JSONMember("last_error", .string(lastError)),
-                JSONMember("last_pass", number(lastPass)),
-            ])
+        JSONValue(omittingNil: ["node": node]).adding([
+            "name": name, "state": state, "activity": activity, "unit": unit, "done": done, "total": total,
+            "rate": rate, "seconds_left": secondsLeft, "pace": pace, "errors": errors, "last_error": lastError,
+            "last_pass": lastPass,
+        ])
     }
 }

@@ -49,7 +49,8 @@ package enum BuilderFile {
             }
             let json = try RingFile.parse(try reader.read(length))
             var builder = try settings(json)
-            if json["rebalanced"] == .bool(true) { try readAssignments(json, &reader, into: &builder) }
+            guard let isRebalanced = json["rebalanced"]?.bool else { throw RingFileError.member("rebalanced") }
+            if isRebalanced { try readAssignments(json, &reader, into: &builder) }
             try reader.expectEnd()
             return builder
         } catch let error as RingFileError {
@@ -72,11 +73,10 @@ package enum BuilderFile {
         var builder = try RingBuilder(partPower: partPower, replicas: replicas, minPartHours: hours)
         try builder.setOverload(overload)
         builder.devices = try RingFile.devices(json["devs"])
-        for id in json["removed"]?.array ?? [] {
-            guard let id = id.integer else { throw RingFileError.member("removed") }
-            try builder.remove(id)
-        }
-        builder.hasChanges = json["has_changes"] == .bool(true)
+        guard let removed: [Int] = try? json["removed"]?.read() else { throw RingFileError.member("removed") }
+        for id in removed { try builder.remove(id) }
+        guard let hasChanges = json["has_changes"]?.bool else { throw RingFileError.member("has_changes") }
+        builder.hasChanges = hasChanges
         builder.version = version
         return builder
     }

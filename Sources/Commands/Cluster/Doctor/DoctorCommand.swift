@@ -52,10 +52,8 @@ private struct Diagnosis {
         var cloud = HealthReport()
         let findings = try examine(&cloud)
         let problems = findings.filter(\.isProblem)
-        let members = [
-            JSONMember("healthy", .bool(problems.isEmpty)), JSONMember("findings", .array(findings.map(\.stored))),
-        ]
-        var report = AdminReport(.object(members + cloud.readinessMembers), hasProblems: !problems.isEmpty)
+        let document = JSONValue(fields: ["healthy": problems.isEmpty, "findings": findings])
+        var report = AdminReport(document.with(cloud.readinessMembers), hasProblems: !problems.isEmpty)
         for finding in problems + findings.filter({ !$0.isProblem }) {
             report.add("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)\n")
         }

@@ -22,7 +22,7 @@ struct ListLimits: AdminRequest {
                 "bytes_per_second": limit.bytes.map(JSONValue.integer) ?? .null,
             ]
         }
-        var report = AdminReport(.object([JSONMember("limits", .array(limits))]))
+        var report = AdminReport(JSONValue(fields: ["limits": limits]))
         report.add(rows.isEmpty ? "No limits." : "KIND     REQUESTS/S  BYTES/S     NAME")
         for (kind, name, limit) in rows {
             let requests = limit.requests.map { "\($0)" } ?? "-"

@@ -24,7 +24,7 @@ struct ReplicationCommand: ParsableCommand {
             _ = try options.ask { try $0.map() }
             let reports = try ReplicationClient(data: options.data).reports()
             guard !options.json else {
-                return print(JSONValue.object([JSONMember("destinations", .array(reports.map(Self.json)))]).text)
+                return print(JSONValue(fields: ["destinations": reports.map(Self.json)]).text)
             }
             var table = TextTable("BUCKET", "DESTINATION", "BACKLOG", "LAG", "STATE")
             for report in reports {
@@ -42,15 +42,11 @@ struct ReplicationCommand: ParsableCommand {
         }
 
         private static func json(_ report: ReplicationReport) -> JSONValue {
-            .object([
-                JSONMember("bucket", .string(report.bucket)), JSONMember("remote", .string(report.remote)),
-                JSONMember("remote_bucket", .string(report.remoteBucket)),
-                JSONMember("backlog", .integer(report.backlog)),
-                JSONMember("lag_seconds", .integer(Int(report.lagSeconds))),
-                JSONMember("failed_keys", .integer(report.failed)),
-                JSONMember("lacks_kms_key", .bool(report.lacksKey)),
-                JSONMember("scanning", .bool(report.isScanning)),
-                JSONMember("problem", report.problem.isEmpty ? .null : .string(report.problem)),
+            JSONValue(fields: [
+                "bucket": report.bucket, "remote": report.remote, "remote_bucket": report.remoteBucket,
+                "backlog": report.backlog, "lag_seconds": report.lagSeconds, "failed_keys": report.failed,
+                "lacks_kms_key": report.lacksKey, "scanning": report.isScanning,
+                "problem": report.problem.isEmpty ? nil : report.problem,
             ])
         }
     }
@@ -99,7 +95,7 @@ struct ReplicationCommand: ParsableCommand {
                 let destinations = last.map { summary in
                     Self.json(summary, queued: first.first { $0.destination == summary.destination }?.queuedKeys ?? 0)
                 }
-                print(JSONValue.object([JSONMember("destinations", .array(destinations))]).text)
+                print(JSONValue(fields: ["destinations": destinations]).text)
             }
             if last.contains(where: { $0.differences > 0 }) { throw ExitCode.failure }
         }
@@ -136,19 +132,15 @@ struct ReplicationCommand: ParsableCommand {
 
         private static func json(_ summary: BucketComparison.Summary, queued: Int) -> JSONValue {
             let findings = summary.findings.map { finding in
-                JSONValue.object([
-                    JSONMember("key", .string(finding.key)), JSONMember("version", .string(finding.version)),
-                    JSONMember("difference", .string(finding.difference.rawValue)),
-                    JSONMember("reason", finding.reason.isEmpty ? .null : .string(finding.reason)),
+                JSONValue(fields: [
+                    "key": finding.key, "version": finding.version, "difference": finding.difference.rawValue,
+                    "reason": finding.reason.isEmpty ? nil : finding.reason,
                 ])
             }
-            return .object([
-                JSONMember("destination", .string(summary.destination)),
-                JSONMember("versions", .integer(summary.versions)),
-                JSONMember("only_at_remote", .integer(summary.onlyAtRemote)),
-                JSONMember("differences", .integer(summary.differences)),
-                JSONMember("failed", .integer(summary.failed)),
-                JSONMember("keys_queued", .integer(queued)), JSONMember("findings", .array(findings)),
+            return JSONValue(fields: [
+                "destination": summary.destination, "versions": summary.versions,
+                "only_at_remote": summary.onlyAtRemote, "differences": summary.differences, "failed": summary.failed,
+                "keys_queued": queued, "findings": findings,
             ])
         }
     }

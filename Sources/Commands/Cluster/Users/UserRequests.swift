@@ -25,18 +25,14 @@ struct ListUsers: AdminRequest {
             let (name, isDisabled) = (
                 String(decoding: user.qualifiedName, as: UTF8.self), UserLocks.isDisabled(user, in: file)
             )
-            var members = [
-                JSONMember("user", .string(name)), JSONMember("roles", .array(user.roles.names.map { .string($0) })),
-                JSONMember("created", .integer(Int(user.created / UserFile.ticksPerSecond))),
-                JSONMember("changed", .integer(Int(user.changed / UserFile.ticksPerSecond))),
-            ]
-            if kinds != .store { members.append(JSONMember("kind", .string(user.isOfProject ? "project" : "store"))) }
-            if kinds == .iam {
-                let owner = user.isOfProject ? "project_id" : "account"
-                members.append(JSONMember(owner, .string(String(decoding: user.account, as: UTF8.self))))
-            }
-            if kinds != .store || isDisabled { members.append(JSONMember("enabled", .bool(!isDisabled))) }
-            documents.append(.object(members))
+            let (owner, origin) = user.isOfProject ? ("project_id", "project") : ("account", "store")
+            let document = JSONValue(omittingNil: [
+                "user": name, "roles": user.roles.names, "created": user.created / UserFile.ticksPerSecond,
+                "changed": user.changed / UserFile.ticksPerSecond, "kind": kinds == .store ? nil : origin,
+                owner: kinds == .iam ? String(decoding: user.account, as: UTF8.self) : nil,
+                "enabled": kinds != .store || isDisabled ? !isDisabled : nil,
+            ])
+            documents.append(document)
             let kind = user.isOfProject ? "(IAM user of a project)" : "(IAM user of the store)"
             let details = user.roles.isEmpty ? [kind] : user.roles.names
             lines.append(name + " " + (details + (isDisabled ? ["(disabled)"] : [])).joined(separator: " "))
@@ -272,9 +268,8 @@ private struct NewKey {
 extension AdminReport {
     fileprivate init(user: String, done: String, key: NewKey? = nil) {
         let shown = key.flatMap { $0.isRandom ? [$0.text] : nil } ?? []
-        let members = [JSONMember("user", .string(user)), JSONMember(done, .bool(true))]
         self.init(
-            .object(members + shown.map { JSONMember("key", .string($0)) }),
+            JSONValue(omittingNil: ["user": user, done: true, "key": shown.first]),
             lines: ["\(user) \(done)"] + shown.map { "key: \($0)" })
     }
 }

@@ -128,6 +128,11 @@ struct MinIOIdentities {
         guard let details = try fields["expiration"] == nil ? describe(account.name) : fields else {
             return notes.append("the access key \(account.name), whose expiry MinIO does not tell")
         }
+        // Taken for absent, a status or an expiry of the wrong type would leave the key working.
+        struct Limits: Decodable { let status, expiration: String? }
+        do { for source in [fields, details] { _ = try source.read(as: Limits.self) } } catch {
+            throw CommandError("MinIO's IAM export has an invalid access key \(account.name): \(error)")
+        }
         let expiration = Self.expiration(in: details)
         if let expiration, expiration <= now { return }
         let policy = fields["sessionPolicy"].flatMap { $0["Statement"].items.isEmpty ? nil : $0 }
