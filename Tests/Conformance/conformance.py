@@ -101,10 +101,10 @@ def main():
     try:
         for account, user, key, role in USERS:
             ringfort(
-                "user", "add", "--data", store.data, f"{account}:{user}", "--key", key, *(["--role", role] if role else [])
+                "user", "create", "--data", store.data, f"{account}:{user}", "--key", key, *(["--role", role] if role else [])
             )
         # Some tests need a choice.
-        ringfort("policy", "add", "--data", store.data, "second")
+        ringfort("policy", "create", "--data", store.data, "second")
         for name, value in CLUSTER_SETTINGS:
             ringfort("settings", "set", "--data", store.data, name, value)
         settings = store.scratch / "test.conf"

@@ -95,9 +95,9 @@ def prepare(store):
 
     # Two tests name `s3tenant1` in a policy, and only who is there can be named.
     for account, user in [*((user, user) for user in USERS.values()), ("iam", "alt"), ("s3tenant1", "owner")]:
-        command("user", "add", f"{account}:{user}", "--key", f"secret-{user}", "--role", ".admin")
+        command("user", "create", f"{account}:{user}", "--key", f"secret-{user}", "--role", ".admin")
     for name in CLASSES:
-        command("policy", "add", name.lower())
+        command("policy", "create", name.lower())
     command("settings", "set", "s3.lifecycle-day", DAY)
     command("settings", "set", "s3.emails", ",".join(f"{user}@example.com={user}" for user in USERS.values()))
 

@@ -118,7 +118,7 @@ def main():
     try:
         # Several stores for images, a cache in front of them, and one place that they can be imported from.
         for name in ("deep", "safe"):
-            ringfort("policy", "add", "--data", store.data, name)
+            ringfort("policy", "create", "--data", store.data, name)
         for name, value in {"images.cache": 1, "images.networks": "127.0.0.0/8"}.items():
             ringfort("settings", "set", "--data", store.data, name, value)
         variables = store.variables()

@@ -102,7 +102,7 @@ def main() -> None:
         store.start()
         clients = [store.client() for _ in range(CLIENTS)]
         for policy, compression in zip(POLICIES, ("none", "lz4"), strict=True):
-            ringfort("policy", "add", policy, "--compression", compression, "--data", store.data)
+            ringfort("policy", "create", policy, "--compression", compression, "--data", store.data)
             clients[0]("PUT", f"/{policy}", headers={"X-Storage-Policy": policy})
         if not options.json:
             print("DATA       KIB  METHOD  PLAIN µs    LZ4 µs  RATIO  QUARTILES     STORED")

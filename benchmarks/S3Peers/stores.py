@@ -172,7 +172,7 @@ def administer(s: System, programs: Programs, *words: str) -> None:
 
 def start_erasure_coded(s: System, programs: Programs) -> None:
     start_ringfort(s, programs, "--devices", "6")
-    administer(s, programs, "policy", "add", "cold", "--erasure", "4+2", "--default")
+    administer(s, programs, "policy", "create", "cold", "--erasure", "4+2", "--default")
 
 
 def fragment_files(s: System, devices: str) -> list[Path]:

@@ -26,7 +26,7 @@ def command(one: Node, *arguments: object) -> None:
 
 
 def use_fragments(one: Node) -> None:
-    command(one, "policy", "add", "cold", "--erasure", "4+2")
+    command(one, "policy", "create", "cold", "--erasure", "4+2")
     command(one, "rebalance", "status", "--watch", "--timeout", "50")
     one.client("DELETE", "/c")
     assert one.client("PUT", "/c", headers={"X-Storage-Policy": "cold"}).status == 201

@@ -120,7 +120,7 @@ def run_ringfort(api: Any, volume: str, delay: float) -> list[Run]:
         secret = node.scratch / "secret"
         secret.write_text(credentials["AWS_SECRET_ACCESS_KEY"])
         place = ["--s3", proxy.url, "--bucket", "backups", "--user", credentials["AWS_ACCESS_KEY_ID"]]
-        files = ["--secret-file", secret, "--key-file", node.scratch / "key", "--data", node.data]
+        files = ["--secret-key-file", secret, "--key-file", node.scratch / "key", "--data", node.data]
         ringfort("volume", "backup-target", "add", "bench", "--no-cloud-backups", *place, *files)
         backup = measure(proxy, lambda: make("backup", volume_id=volume, container="bench"))
         restore = measure(proxy, lambda: make("volume", backup_id=made[0]))

@@ -122,7 +122,16 @@ def measure_backup(api: Any, mebibytes: int) -> None:
         environment = {**os.environ, **credentials, "RESTIC_PASSWORD": "bench"}
         return timed(subprocess.check_output, command, env=environment) + timed(os.sync)
 
-    target = ["--s3", url, "--bucket", "backups", "--user", credentials["AWS_ACCESS_KEY_ID"], "--secret-file", secret]
+    target = [
+        "--s3",
+        url,
+        "--bucket",
+        "backups",
+        "--user",
+        credentials["AWS_ACCESS_KEY_ID"],
+        "--secret-key-file",
+        secret,
+    ]
     ours("volume", "backup-target", "add", "bench", "--default", "--key-file", cloud.scratch / "key", *target)
     restic("init")
     server, rounds = Server(api, mebibytes), []

@@ -106,11 +106,6 @@ package struct CommandEnvironment {
             \.name)
     }
 
-    /// The long names of a command's options, with their dashes.
-    static func optionNames(of command: any ParsableCommand.Type) -> [String] {
-        definitions(of: command).map { "--" + $0.name }
-    }
-
     private static var variables: [String] {
         ProcessEnvironment.all.filter { $0.hasPrefix(prefix) && !$0.hasPrefix(prefix + "TEST_") }
             .map { entry in String(entry.prefix { $0 != "=" }) }

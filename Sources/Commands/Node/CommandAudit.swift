@@ -16,7 +16,14 @@ package struct CommandAudit {
     /// The last words of the commands that change nothing. Any other command is recorded.
     private static let readers: Set = [
         "list", "show", "status", "doctor", "verify", "where", "usage", "search", "bench", "export-request",
-        "ready",
+        "ready", "check",
+    ]
+    /// These actions keep the names under which they were first recorded, so that one search finds all records.
+    private static let actionNames = [
+        "alert create": "alert add", "alert delete": "alert remove", "cloud backup create": "cloud backup",
+        "key create": "key add", "key delete": "key remove",
+        "policy create": "policy add", "policy delete": "policy remove",
+        "user create": "user add", "user delete": "user remove", "user policy delete": "user policy remove",
     ]
     /// The arguments whose text is recorded. Any other text may be a secret; numbers, flags and choices are none.
     private static let plainArguments: Set = [
@@ -60,8 +67,8 @@ package struct CommandAudit {
         guard let data = audit.data, let words = words(of: type(of: command), below: RootCommand.current) else {
             return nil
         }
-        let action = CommandSpelling.releasedName(of: words.joined(separator: " "))
-        var record = AuditRecord(service: "command", action: action, result: .unknown)
+        let name = words.joined(separator: " ")
+        var record = AuditRecord(service: "command", action: actionNames[name] ?? name, result: .unknown)
         let user = FileOwner.name(of: getuid())
         let person = AuditOperator(ofProcessAs: user)
         record.isAuthenticated = true

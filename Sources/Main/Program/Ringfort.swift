@@ -90,14 +90,14 @@ package struct Ringfort: ParsableCommand {
     }
 
     private static func parseWithEnvironment() throws -> any ParsableCommand {
-        let spelling = CommandSpelling(Array(CommandLine.arguments.dropFirst()), root: Self.self)
-        let environment = try CommandEnvironment(arguments: spelling.arguments, commands: nodeCommands)
+        let typed = Array(CommandLine.arguments.dropFirst())
+        let environment = try CommandEnvironment(arguments: typed, commands: nodeCommands)
         do {
             let command = try parseAsRoot(environment.arguments)
             try checkRepeats(in: environment.arguments, of: command)
             return command
         } catch {
-            if let correction = spelling.correction, !exitCode(for: error).isSuccess {
+            if !exitCode(for: error).isSuccess, let correction = CommandSuggestion.correction(of: typed, root: Self.self) {
                 throw ValidationError(correction)
             }
             if !environment.usedVariables.isEmpty, !exitCode(for: error).isSuccess {

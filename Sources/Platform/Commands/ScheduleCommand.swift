@@ -8,7 +8,7 @@ import ServiceAPI
 struct ScheduleCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schedule", abstract: "Take snapshots and backups at set times, and prune old ones.",
-        subcommands: [Create.self, List.self, Change.self, Pause.self, Resume.self, Run.self, Delete.self, Edit.self])
+        subcommands: [Create.self, List.self, Change.self, Pause.self, Resume.self, Run.self, Delete.self])
 
     struct Create: ParsableCommand {
         enum Kind: String, EnumerableFlag { case snapshot, backup }
@@ -72,16 +72,6 @@ struct ScheduleCommand: ParsableCommand {
                 }
             }
         }
-    }
-
-    /// The released name of `set`.
-    struct Edit: ParsableCommand {
-        static let configuration = CommandConfiguration(
-            commandName: "edit", abstract: "The earlier name of set.", shouldDisplay: false)
-
-        @OptionGroup var command: Change
-
-        func run() throws { try command.run() }
     }
 
     struct Pause: ParsableCommand {

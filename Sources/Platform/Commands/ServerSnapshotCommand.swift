@@ -7,7 +7,7 @@ import ServiceAPI
 struct ServerSnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot", abstract: "Take snapshots of servers, and restore them.",
-        subcommands: [Create.self, List.self, Restore.self, Attach.self, Detach.self, Delete.self, Rollback.self])
+        subcommands: [Create.self, List.self, Restore.self, Attach.self, Detach.self, Delete.self])
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -57,16 +57,6 @@ struct ServerSnapshotCommand: ParsableCommand {
         func run() throws {
             try cloud.run { try options.restore(.snapshot, name, of: server, in: $0) }
         }
-    }
-
-    /// The released name of `restore`.
-    struct Rollback: ParsableCommand {
-        static let configuration = CommandConfiguration(
-            commandName: "rollback", abstract: "The earlier name of restore.", shouldDisplay: false)
-
-        @OptionGroup var command: Restore
-
-        func run() throws { try command.run() }
     }
 
     struct Delete: ParsableCommand {

@@ -33,7 +33,10 @@ struct CloudCommand: ParsableCommand {
     struct Backup: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "backup", abstract: "Take and list backups of the database.",
-            subcommands: [Create.self, List.self], defaultSubcommand: Create.self)
+            subcommands: [Create.self, List.self])
+
+        /// Help and status 0 would let a script believe that it has a backup.
+        func run() throws { throw ValidationError("Use `ringfort cloud backup create` or `list`.") }
     }
 
     struct List: ParsableCommand {

@@ -113,7 +113,7 @@ def record_node(target):
             (store.data / f"{name}.ring.gz").unlink()
         store.start()
         ringfort("workers", "pace", "auditor", 1 << 20, "--data", store.data)
-        user = ["user", "add", "--data", store.data, "gold:miner", "--key", "shovel", "--role", ".admin"]
+        user = ["user", "create", "--data", store.data, "gold:miner", "--key", "shovel", "--role", ".admin"]
         ringfort(*user)
         assert store.stop() == 0
         kept = ("cluster.json", "cluster.map", "member.json", "users.json", "workers.json")

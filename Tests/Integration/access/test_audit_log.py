@@ -458,7 +458,7 @@ class StoreTests(unittest.TestCase):
 
     def test_indirect_reads_are_recorded(self):
         ringfort("bucket", "create", "lent", "--audit-objects", "on", "--data", self.store.data)
-        ringfort("user", "add", "outside:eve", "--key", "k", "--role", ".admin", "--data", self.store.data)
+        ringfort("user", "create", "outside:eve", "--key", "k", "--role", ".admin", "--data", self.store.data)
         eve = connect(self.store, "outside:eve", "k")
         self.addCleanup(eve.close)
         for key in ("copied", "part", "linked", "static", "dynamic"):
@@ -480,9 +480,9 @@ class StoreTests(unittest.TestCase):
 
     def test_commands(self):
         data = ("--data", self.store.data)
-        ringfort("user", "add", "photos:ann", "--role", ".admin", "--key", "s3cret-key", *data)
+        ringfort("user", "create", "photos:ann", "--role", ".admin", "--key", "s3cret-key", *data)
         ringfort("user", "list", *data)
-        ringfort("user", "remove", "photos:nobody", *data, check=False)
+        ringfort("user", "delete", "photos:nobody", *data, check=False)
         for value in ("ftp://s3cret", "syslog://host/s3cret", "https://host/ s3cret"):
             done = ringfort("settings", "set", "audit.forward", value, *data, check=False)
             self.assertEqual((done.returncode, "s3cret" in done.stderr), (1, False))
@@ -555,7 +555,7 @@ class FaultTests(unittest.TestCase):
             ringfort("settings", "set", "audit.sync", sync, "--data", store.data)
             self.assertEqual(store.client()("PUT", f"/{name}").status, 201)
             store.kill()
-            ringfort("user", "add", f"offline:{name}", "--data", store.data)
+            ringfort("user", "create", f"offline:{name}", "--data", store.data)
             store.start()
             self.assertEqual(brief(search(store, resource=name), "action"), [("PutContainer",), ("user add",)])
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", store.port)) as stranger:
@@ -598,7 +598,7 @@ class FaultTests(unittest.TestCase):
     def test_until_finds_a_record_that_was_stored_much_later(self):
         store = self.store.start()
         store.stop()
-        ringfort("user", "add", "photos:early", "--data", store.data)
+        ringfort("user", "create", "photos:early", "--data", store.data)
         shift(store, DAY)
         self.assertEqual(len(search(store, until="2200-01-01T00:00:00Z", action="node:start")), 2)
         noon = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + DAY / 2))
@@ -661,7 +661,7 @@ class ClusterTests(JoinTestCase):
         three = self.node("three").join(one.token("--role", "proxy"))
         with contextlib.closing(three.client()) as client:
             eventually(lambda: client("PUT", "/far").status < 300, "the new proxy serves")
-        ringfort("user", "add", "photos:ann", "--data", two.data)
+        ringfort("user", "create", "photos:ann", "--data", two.data)
         eventually(lambda: verify(one)["intact"], "all nodes store their records")
         self.assertEqual(search(two, resource="far")[0]["node"], "three")
         self.assertEqual(brief(search(three, action="user add"), "node"), [("two",)])

@@ -102,7 +102,7 @@ class UserTests(IAMTestCase):
     def test_who_may_not_manage_users(self):
         access_key, secret = self.user("plain")
         powers = self.user("manager", {"Effect": "Allow", "Action": "iam:*", "Resource": "*"})
-        ringfort("user", "add", "--data", self.store.data, "admin:owner", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:owner", "--key", "k", "--role", ".admin")
         for who, what, arguments in (
             ((access_key, secret), "create_user", {"UserName": "x"}),
             ((access_key, secret), "create_access_key", {"UserName": "plain"}),
@@ -149,7 +149,7 @@ class PolicyTests(IAMTestCase):
 
     def test_a_denial_counts_whatever_he_may(self):
         self.put("a")
-        ringfort("user", "add", "--data", self.store.data, "admin:second", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:second", "--key", "k", "--role", ".admin")
         client = connect(self.store, "admin:second", "k")
         self.addCleanup(client.close)
         client.get_object(Bucket=self.name, Key="a")

@@ -99,7 +99,7 @@ class ManagedPolicyTests(IAMTestCase):
             self.assertRefused(code, self.iam.create_policy, PolicyName=name, PolicyDocument=document)
 
     def test_nobody_binds_an_owner_through_a_shared_policy(self):
-        ringfort("user", "add", "--data", self.store.data, "admin:owner", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:owner", "--key", "k", "--role", ".admin")
         arn = self.create("of-owner", statement("Deny", "s3:DeleteBucket"))
         self.iam.attach_user_policy(UserName="owner", PolicyArn=arn)
         manager = self.service("iam", *self.user("manager", statement("Allow", "iam:*")))

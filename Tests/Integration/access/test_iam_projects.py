@@ -387,7 +387,7 @@ class ProjectTests(CloudAccessTestCase):
 
         # The first project shares its account with users of the store, whose rights can go beyond it.
         member = self.person("admin")
-        ringfort("user", "add", "--data", self.store.data, "admin:backup")
+        ringfort("user", "create", "--data", self.store.data, "admin:backup")
         self.assertEqual(self.refusal(member.iam.create_access_key, UserName="backup"), "AccessDenied")
         for name in ("admin", "backup"):
             asked = {"RoleArn": f"arn:aws:iam::AUTH_admin:role/{name}", "RoleSessionName": "job"}

@@ -11,7 +11,7 @@ READ_ONLY = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"
 class PrincipalTestCase(IAMTestCase):
     def stranger(self, account):
         """How the owner of another account signs."""
-        ringfort("user", "add", "--data", self.store.data, f"{account}:{account}", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, f"{account}:{account}", "--key", "k", "--role", ".admin")
         # With that the store reads its users at once.
         self.iam.create_user(UserName=f"after-{account}")
         return f"{account}:{account}", "k"
@@ -47,7 +47,7 @@ class GroupTests(PrincipalTestCase):
         self.assertRefused("AccessDenied", bucket.list_objects_v2, Prefix="ann/")
 
     def test_nobody_binds_an_owner_through_his_group(self):
-        ringfort("user", "add", "--data", self.store.data, "admin:boss", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:boss", "--key", "k", "--role", ".admin")
         iam = self.service("iam", *self.user("clerk", statement("Allow", "iam:*")))
         self.iam.create_group(GroupName="bosses")
         change = {"GroupName": "bosses", "PolicyName": "p", "PolicyDocument": policy(statement("Deny", "s3:*"))}

@@ -49,7 +49,7 @@ class OneNodeTests(unittest.TestCase):
     def setUp(self):
         self.name = "t" + os.urandom(4).hex()
         self.user, self.path = f"{self.name}:ann", f"/{self.name}/o"
-        self.command("user", "add", self.user, "--key", "secret", "--role", ".admin")
+        self.command("user", "create", self.user, "--key", "secret", "--role", ".admin")
         eventually(lambda: self.store_sign_in("secret", "192.0.2.9").status == 200, "the user exists")
         self.swift = self.store.client(self.user, "secret")
         self.bucket = Bucket(connect(self.store, self.user, "secret", retries={"total_max_attempts": 1}), self.name)
@@ -123,7 +123,7 @@ class OneNodeTests(unittest.TestCase):
 
     def test_a_guests_batch_deletes_count_against_the_bucket(self):
         guest = f"guest{self.name}:bob"
-        self.command("user", "add", guest, "--key", "secret", "--role", ".admin")
+        self.command("user", "create", guest, "--key", "secret", "--role", ".admin")
         allow = {"Effect": "Allow", "Principal": "*", "Action": "s3:DeleteObject"}
         allow["Resource"] = f"arn:aws:s3:::{self.name}/*"
         self.bucket.put_bucket_policy(Policy=json.dumps({"Statement": allow}))
@@ -253,7 +253,7 @@ class OneNodeTests(unittest.TestCase):
         def put(path):
             return call(self.store.port, "PUT", f"/v1/AUTH_{project}{path}", b"", {"X-Auth-Token": token})
 
-        self.command("quota", "set", "project", "web", "--objects", 0)
+        self.command("quota", "set", "project", "web", "--max-objects", 0)
         self.assertEqual([put("/c").status, put("/c/o").status], [201, 413])
         for subject in [("user", self.name), ("project", "web"), ("bucket", "web/c")]:
             self.command("limit", "set", *subject, "--requests-per-second", 1)
@@ -272,7 +272,7 @@ class OneNodeTests(unittest.TestCase):
         shown = self.command("quota", "show", *subject)
         self.assertEqual(shown, {"bytes": 2000, "quota": None, "objects": 1, "max_objects": None})
         self.command("bucket", "create", "capped", "--max-objects", 9)
-        self.command("quota", "set", "bucket", "admin/capped", "--objects", 3)
+        self.command("quota", "set", "bucket", "admin/capped", "--max-objects", 3)
         self.assertEqual(self.command("bucket", "show", "capped")["max_objects"], 3)
 
     def test_bad_input(self):

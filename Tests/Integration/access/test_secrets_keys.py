@@ -259,7 +259,7 @@ class LifetimeTests(KeyTestCase):
     def test_a_key_outlives_its_database_but_not_its_waiting_period(self):
         node, key = self.store, self.new_key()
         self.put("first", key)
-        backup = self.command("cloud", "backup")["name"]
+        backup = self.command("cloud", "backup", "create")["name"]
         self.api("POST", f"{BASE}/keys/{key}/rotate")
         self.put("second", self.name)
         self.put("late", self.new_key("late"))
@@ -375,7 +375,7 @@ class VaultTests(KeyTestCase):
         volumes("POST", "types/encrypted/encryption", {"encryption": {"provider": "luks"}})
         volume = volumes.make("volume", size=1, volume_type="encrypted")
         volumes.make("backup", volume_id=volume)
-        self.command("cloud", "backup")
+        self.command("cloud", "backup", "create")
         other = Cloud().start()
         self.addCleanup(other.remove)
         drill, api = ("cloud", "recover", *target, "--drill", "--data", other.data), NetworkAPI(other, other.cloud_port)
@@ -387,7 +387,7 @@ class VaultTests(KeyTestCase):
         self.assertEqual(api.send("GET", secret).body.decode(), PASSWORD["payload"])
 
         # The copies in the store are enough to read objects.
-        backup = self.command("cloud", "backup")["name"]
+        backup = self.command("cloud", "backup", "create")["name"]
         self.lose_database()
         self.until("o", SMALL)
         self.command("cloud", "restore", backup)

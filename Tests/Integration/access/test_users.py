@@ -71,7 +71,7 @@ class UserTestCase(JoinTestCase):
 
 class SpreadingTests(UserTestCase):
     def test_what_one_node_changes_is_in_force_on_all(self):
-        self.user(self.one, "add", "photos:ann", "--key", "first", "--role", ".admin")
+        self.user(self.one, "create", "photos:ann", "--key", "first", "--role", ".admin")
         self.everywhere("photos:ann", "first")
         self.all_list("photos:ann")
         answer = sign_in(self.three.port, "photos:ann", "first")
@@ -87,13 +87,13 @@ class SpreadingTests(UserTestCase):
             self.assertEqual(call(node.port, "GET", path, headers={"X-Auth-Token": token}).status, 401)
 
         token = sign_in(self.one.port, "photos:ann", "second").headers["X-Auth-Token"]
-        self.user(self.three, "remove", "photos:ann")
+        self.user(self.three, "delete", "photos:ann")
         self.everywhere("photos:ann", "second", is_user=False)
         for node in self.nodes:
             self.assertEqual(call(node.port, "GET", path, headers={"X-Auth-Token": token}).status, 401)
         self.all_list()
         # The same name once more, on a node that has heard of the removal only.
-        self.user(self.two, "add", "photos:ann", "--key", "third")
+        self.user(self.two, "create", "photos:ann", "--key", "third")
         self.everywhere("photos:ann", "third")
         self.everywhere("photos:ann", "second", is_user=False)
         self.within(lambda: len(self.files()) == 1, "all have the same file")
@@ -112,7 +112,7 @@ class SpreadingTests(UserTestCase):
     def test_two_nodes_change_at_once(self):
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
             added = [
-                pool.submit(self.user, node, "add", f"{node.name}:u{number}", "--key", f"key-{node.name}-{number}")
+                pool.submit(self.user, node, "create", f"{node.name}:u{number}", "--key", f"key-{node.name}-{number}")
                 for number in range(4)
                 for node in self.nodes
             ]
@@ -137,16 +137,16 @@ class SpreadingTests(UserTestCase):
         return len(first) == 1 and all(valid == first for valid in others)
 
     def test_a_node_that_was_away(self):
-        self.user(self.one, "add", "a:stays", "--key", "before")
-        self.user(self.one, "add", "a:goes", "--key", "goes")
+        self.user(self.one, "create", "a:stays", "--key", "before")
+        self.user(self.one, "create", "a:goes", "--key", "goes")
         self.all_list("a:stays", "a:goes")
 
         # Killed, and changed itself while nothing runs there.
         self.three.kill()
-        self.user(self.one, "remove", "a:goes")
+        self.user(self.one, "delete", "a:goes")
         self.user(self.two, "set-key", "a:stays", "--key", "after")
-        self.user(self.two, "add", "a:new", "--key", "new")
-        self.user(self.three, "add", "a:own", "--key", "own")
+        self.user(self.two, "create", "a:new", "--key", "new")
+        self.user(self.three, "create", "a:own", "--key", "own")
         self.everywhere("a:stays", "after", [self.one, self.two])
         self.three.again("up")
         self.everywhere("a:stays", "after")
@@ -158,7 +158,7 @@ class SpreadingTests(UserTestCase):
         # Stopped in the middle of its work: it knows nothing of what happens meanwhile, not even that time passes.
         self.two.signal(signal.SIGSTOP)
         try:
-            self.user(self.one, "remove", "a:new")
+            self.user(self.one, "delete", "a:new")
             self.everywhere("a:new", "new", [self.one, self.three], is_user=False)
             self.assertIn("a:new", self.names(self.two))
         finally:
@@ -168,7 +168,7 @@ class SpreadingTests(UserTestCase):
 
         # The file of long ago: a removed user does not come back out of it, and neither does an old key.
         old = (self.two.data / "users.json").read_bytes()
-        self.user(self.three, "remove", "a:own")
+        self.user(self.three, "delete", "a:own")
         self.user(self.three, "set-key", "a:stays", "--key", "latest")
         self.all_list("a:stays")
         for is_running in (True, False):
@@ -197,8 +197,8 @@ class SpreadingTests(UserTestCase):
         eventually(lambda: "not in the cluster" in self.three.log.read_text(), "the node hears that it was removed")
         self.nodes.remove(self.three)
         self.agree()
-        self.user(self.three, "add", "a:stray", "--key", "k")
-        self.user(self.one, "add", "a:b", "--key", "k")
+        self.user(self.three, "create", "a:stray", "--key", "k")
+        self.user(self.one, "create", "a:b", "--key", "k")
         self.everywhere("a:b", "k", [self.one, self.two])
         # Some rounds of questions.
         time.sleep(3)
@@ -217,13 +217,13 @@ class ChaosTests(UserTestCase):
             self.assertLess(time.monotonic(), end + 300, f"only {changes} changes, seed {seed}")
             self.disturb(choice, away)
             name, key = f"c:u{choice.randrange(8)}", f"k{changes}"
-            command = choice.choice(["add", "remove", "set-key"])
-            options = [] if command == "remove" else ["--key", key]
+            command = choice.choice(["create", "delete", "set-key"])
+            options = [] if command == "delete" else ["--key", key]
             # A node that has not heard of the change before may refuse this one.
             done = ringfort("user", command, "--data", choice.choice(self.nodes).data, name, *options, check=False)
             if done.returncode == 0:
                 changes += 1
-                model[name] = None if command == "remove" else key
+                model[name] = None if command == "delete" else key
         for node, how in away.items():
             self.bring_back(node, how)
         self.within(lambda: len(self.files()) == 1, f"all have the same file, seed {seed}")
@@ -256,7 +256,7 @@ class ChaosTests(UserTestCase):
 
 class HostileTests(UserTestCase):
     def test_a_damaged_file_stays_where_it_is(self):
-        self.user(self.one, "add", "a:b", "--key", "k")
+        self.user(self.one, "create", "a:b", "--key", "k")
         self.all_list("a:b")
         # A node reads its file back a moment after it has written it.
         self.everywhere("a:b", "k")
@@ -264,7 +264,7 @@ class HostileTests(UserTestCase):
         whole = file.read_bytes()
         file.write_bytes(whole[:-20] + b"\n")
         eventually(lambda: "read the users file" in self.two.log.read_text(), "the damage is reported")
-        self.user(self.one, "add", "a:c", "--key", "k")
+        self.user(self.one, "create", "a:c", "--key", "k")
         self.everywhere("a:c", "k", [self.one, self.three])
         self.assertTrue(self.signs_in(self.two, "a:b", "k"))
         self.assertFalse(self.signs_in(self.two, "a:c", "k"))
@@ -276,17 +276,17 @@ class HostileTests(UserTestCase):
         self.all_list("a:b", "a:c")
 
     def test_changes_are_appended_and_a_torn_one_is_dropped(self):
-        self.user(self.one, "add", "a:b", "--key", "k")
+        self.user(self.one, "create", "a:b", "--key", "k")
         self.everywhere("a:b", "k")
         before = [(node.data / "users.json").read_bytes() for node in self.nodes]
-        self.user(self.one, "remove", "a:b")
+        self.user(self.one, "delete", "a:b")
         self.everywhere("a:b", "k", is_user=False)
         for node, old in zip(self.nodes, before, strict=True):
             self.assertRegex((node.data / "users.json").read_bytes().removeprefix(old), rb"\A\ta:b removed [^\n]+\n\Z")
         self.two.kill()
         with open(self.two.data / "users.json", "ab") as file:
             file.write(b"\ta:b - 01")
-        self.user(self.two, "add", "a:c", "--key", "k")
+        self.user(self.two, "create", "a:c", "--key", "k")
         self.two.again("up")
         self.all_list("a:c")
 
@@ -298,7 +298,7 @@ class HostileTests(UserTestCase):
         policy.write_text(json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
         for number in range(MANY):
             name = f"{'a' * 120}:{number:04}{'u' * 120}"
-            ringfort("user", "add", "--data", self.one.data, name, "--key", "k" * 256)
+            ringfort("user", "create", "--data", self.one.data, name, "--key", "k" * 256)
             ringfort("user", "policy", "set", "--data", self.one.data, name, "long", policy)
         self.assertGreater((self.one.data / "users.json").stat().st_size, 1 << 20)
         self.one.again("up")
@@ -327,7 +327,7 @@ class UpgradeTests(JoinTestCase):
         self.assertEqual(sign_ins(), [200, 200])
         for node in self.nodes:
             self.assertTrue((node.data / "users.json").read_bytes().startswith(b"ringfort-users 8\nlog "))
-        ringfort("user", "remove", "--data", self.nodes[1].data, "gold:miner")
+        ringfort("user", "delete", "--data", self.nodes[1].data, "gold:miner")
         eventually(lambda: sign_ins() == [401, 401], "the user is gone")
 
 

@@ -75,7 +75,7 @@ class AttachedBackupTests(TargetTestCase):
             disks = self.command("server", kind, "create", "web", "meanwhile")["disks"]
             self.assertEqual(sorted(disk["device"] for disk in disks), ["/dev/vda", "/dev/vdb"])
             if kind == "snapshot":
-                self.command("server", "snapshot", "rollback", "web", "meanwhile")
+                self.command("server", "snapshot", "restore", "web", "meanwhile")
         self.backup("delete", "web", "meanwhile")
         self.assertEqual(self.attached(server), [data, root])
         self.assert_shows(data, contents)

@@ -73,7 +73,7 @@ class TargetTestCase(ComputeTestCase):
         secret = self.store.scratch / f"secret-{site.port}"
         secret.write_text(site.secret)
         url = f"http://127.0.0.1:{relay.server_port if relay else site.port}"
-        return "--s3", url, "--bucket", name, "--user", site.access_key, "--secret-file", secret
+        return "--s3", url, "--bucket", name, "--user", site.access_key, "--secret-key-file", secret
 
     def folder(self, name):
         path = self.store.scratch / name
@@ -97,7 +97,7 @@ class TargetTestCase(ComputeTestCase):
 
     def schedule(self, name, *options):
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        self.command("schedule", "add", name, "--backup", "--at", at, "--keep-last", 1, *options)
+        self.command("schedule", "create", name, "--backup", "--at", at, "--keep-last", 1, *options)
         return lambda: self.command("schedule", "run", name)
 
     def volume_backups(self, target):
@@ -188,7 +188,7 @@ class BackupTargetTests(TargetTestCase):
         self.assertIn("ringfort:locked_until", str(self.run_client(f"volume backup show {locked['id']}")))
         self.refused(409, "DELETE", f"/volume/v3/backups/{locked['id']}", user=self.admin, says="is locked")
         self.target("worm", "--lock", "200d")
-        add = ("schedule", "add", "more", "--backup", "--volume", "kept", "--at", "02:00", "--keep-last", 1)
+        add = ("schedule", "create", "more", "--backup", "--volume", "kept", "--at", "02:00", "--keep-last", 1)
         self.fails("would need a quota", *add, "--target", "worm")
         self.target("worm", "--read-only")
         self.fails("read-only", *add, "--target", "worm")

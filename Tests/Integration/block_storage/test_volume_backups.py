@@ -28,7 +28,7 @@ class BackupTests(VolumeTestCase):
 
     def add_target(self, cloud, name, api, bucket, *more, port=None, **options):
         url = f"http://127.0.0.1:{port or self.other.port}" + ("/auth/v1.0" if api == "swift" else "")
-        settings = (f"--{api}", url, "--bucket", bucket, "--user", "admin:admin", "--secret-file", self.secret)
+        settings = (f"--{api}", url, "--bucket", bucket, "--user", "admin:admin", "--secret-key-file", self.secret)
         return ringfort("volume", "backup-target", "add", name, "--data", cloud.data, *settings, *more, **options)
 
     def make_target(self, name, api):
@@ -169,7 +169,7 @@ class BackupTests(VolumeTestCase):
 
         volume = self.api.make("volume", size=1)
         self.make_target("usual", "s3")
-        changes = ["--default"], ["--secret-file", self.secret], ["--no-default"]
+        changes = ["--default"], ["--secret-key-file", self.secret], ["--no-default"]
         self.assertEqual([change(*options) == "usual" for options in changes], [True, True, False])
 
     def test_a_target_is_checked_when_it_is_added_and_keeps_its_secret(self):

@@ -94,7 +94,7 @@ class TakeoverTests(JoinTestCase):
         settings = ("--s3", f"http://127.0.0.1:{bucket.server_port}", "--bucket", "b", "--user", "u", "--default")
         settings += ("--no-encrypt",)
         ringfort(
-            "volume", "backup-target", "add", "slow", "--data", self.first.data, "--secret-file", secret, *settings
+            "volume", "backup-target", "add", "slow", "--data", self.first.data, "--secret-key-file", secret, *settings
         )
         return bucket
 

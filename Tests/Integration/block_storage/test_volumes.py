@@ -117,7 +117,7 @@ class DataTests(VolumeTestCase):
         self.assertTrue(self.convert(stored, "qcow2", "raw") == FIRST + bytes(62 * MIB))
 
     def test_retype_moves_the_data_between_drivers_and_policies(self):
-        ringfort("policy", "add", "--data", self.store.data, "deep")
+        ringfort("policy", "create", "--data", self.store.data, "deep")
         self.api.make_type("file", volume_backend_name="file")
         self.api.make_type("deep", **{"ringfort:storage_policy": "deep"})
         volume = self.filled()

@@ -15,7 +15,7 @@ IDLE_SECONDS = 20
 
 class ChangeTests(ComputeTestCase):
     def newest(self):
-        backups = ringfort_json("cloud", "backups", "--data", self.store.data)["backups"]
+        backups = ringfort_json("cloud", "backup", "list", "--data", self.store.data)["backups"]
         return max((one["name"] for one in backups), default=None)
 
     def await_rest(self):

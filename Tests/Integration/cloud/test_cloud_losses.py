@@ -224,7 +224,7 @@ class LossTests(unittest.TestCase):
         self.records = cloud.command("audit", "search", "--limit", "100000")["records"]
         found = self.inventory(cloud)
         self.assertEqual(found.failures, [])
-        taken = cloud.command("cloud", "backup")
+        taken = cloud.command("cloud", "backup", "create")
         self.assertEqual((taken["targets"], taken["problems"]), (["offsite"], []))
         return found
 
@@ -261,11 +261,11 @@ class LossTests(unittest.TestCase):
         cloud.disks[-1].mkdir()
         for words in (
             ("device", "add", cloud.disks[-1]),
-            ("policy", "add", "later"),
-            ("user", "remove", "photos:leaver"),
-            ("user", "add", "photos:newcomer"),
+            ("policy", "create", "later"),
+            ("user", "delete", "photos:leaver"),
+            ("user", "create", "photos:newcomer"),
             ("settings", "set", "audit.days", "88"),
-            ("quota", "set", "account", "photos", "--objects", "19"),
+            ("quota", "set", "account", "photos", "--max-objects", "19"),
         ):
             cloud.run(*words)
         api("PATCH", f"/identity/v3/users/{filling.leaver}", {"user": {"enabled": False}})

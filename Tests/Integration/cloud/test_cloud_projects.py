@@ -94,7 +94,7 @@ class ProjectTests(unittest.TestCase):
     def store_user(self, user):
         """A client with a key of the store itself, in the project's account."""
         name = f"{user.project}:robot"
-        ringfort("user", "add", name, "--role", ".admin", "--key", "robots-key", "--data", self.store.data)
+        ringfort("user", "create", name, "--role", ".admin", "--key", "robots-key", "--data", self.store.data)
         client = self.enterContext(contextlib.closing(remotes.client(self.store.port, name, "robots-key")))
         eventually(lambda: self.works(client), "the store knows the user")
         return client
@@ -276,7 +276,7 @@ class ProjectTests(unittest.TestCase):
             headers = {"X-Auth-Token": doomed.token}
             call(self.store.port, "PUT", f"/v1/AUTH_{doomed.project}/{crowded.name}/{number}", b"x", headers)
         before, others = self.rows(doomed.project), self.rows(neighbour.project)
-        backup = json.loads(ringfort("cloud", "backup", "--json", "--data", self.store.data).stdout)["name"]
+        backup = json.loads(ringfort("cloud", "backup", "create", "--json", "--data", self.store.data).stdout)["name"]
         self.assertEqual(
             self.project_columns() - STAYS_FOR_BILLING - COLLECTED - NOT_FILLED - before.keys(),
             set(),
@@ -498,7 +498,7 @@ class ProjectTests(unittest.TestCase):
         self.assertEqual(self.admin.status("POST", path + "?unknown_project=true"), 409)
         self.assertEqual(robot.get_object(Bucket=account, Key="o")["Body"].read(), b"dear")
 
-        ringfort("user", "remove", f"{account}:robot", *data)
+        ringfort("user", "delete", f"{account}:robot", *data)
         eventually(lambda: not self.works(robot), "the user is gone")
         self.assertIn("--unknown-project", self.command(*purge, status=1).stderr)
         self.assertEqual(self.admin.status("POST", path), 409)

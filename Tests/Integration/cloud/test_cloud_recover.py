@@ -100,13 +100,13 @@ class RecoveryTests(unittest.TestCase):
         (cls.site.scratch / "secret").write_text(cls.site.secret + "\r\n", encoding="utf-16")
         cls.key = ("--key-file", cls.site.scratch / "key")
         cls.bucket = ("--s3", f"http://127.0.0.1:{cls.site.port}", "--bucket", "vault", *cls.key)
-        cls.bucket += ("--user", cls.site.access_key, "--secret-file", cls.site.scratch / "secret")
+        cls.bucket += ("--user", cls.site.access_key, "--secret-key-file", cls.site.scratch / "secret")
         lost = NewCloud(cls.addClassCleanup, "203.0.113.0/24")
         ringfort("volume", "backup-target", "add", "old", *cls.bucket, "--default", "--lock", "1d", "--data", lost.data)
         cls.build_buckets(lost)
         cls.build(lost)
         cls.configure(lost)
-        copies = ("cloud", "backups", "--target", "old")
+        copies = ("cloud", "backup", "list", "--target", "old")
         eventually(lambda: lost.command(*copies)["backups"], "a copy needs no other backup", 120, pause=2)
 
         def back_up(*servers):
@@ -129,7 +129,7 @@ class RecoveryTests(unittest.TestCase):
         lost.command("kms", "disable", key["id"])
         cls.checkpoint = cls.site.scratch / "checkpoint.json"
         cls.checkpoint.write_text(json.dumps(lost.command("audit", "verify")))
-        taken = lost.command("cloud", "backup")
+        taken = lost.command("cloud", "backup", "create")
         assert (taken["targets"], taken["problems"]) == (["old"], [])
         time.sleep(1)
         cls.earlier = now()
@@ -295,12 +295,12 @@ class RecoveryTests(unittest.TestCase):
         site = f"http://127.0.0.1:{cls.site.port}"
         credentials = ("--access-key", cls.site.access_key, "--secret-key-file", cls.site.scratch / "secret")
         for words in (
-            ("user", "add", "photos:ann"),
+            ("user", "create", "photos:ann"),
             ("limit", "set", "account", "photos", "--requests-per-second", "50"),
-            ("quota", "set", "account", "photos", "--objects", "9"),
+            ("quota", "set", "account", "photos", "--max-objects", "9"),
             ("settings", "set", "audit.days", "77"),
             ("remote", "add", "far", site, *credentials, "--all-accounts"),
-            ("alert", "add", "chat", "--webhook", f"{site}/hook"),
+            ("alert", "create", "chat", "--webhook", f"{site}/hook"),
         ):
             ringfort(*words, "--data", lost.data)
         lost.admin("POST", "/identity/v3/services", {"service": {"type": "dns", "name": "designate"}})
@@ -405,7 +405,7 @@ class RecoveryTests(unittest.TestCase):
         self.assertEqual((states(report)["web"], states(report)["db"]), ("running", "shelved"))
         self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
         self.assertEqual(cloud.networks.get("floatingip", self.floating)["port_id"], self.floating["port_id"])
-        self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
+        self.assertEqual(cloud.command("cloud", "backup", "create")["targets"], [])
         for option, says in ("--no-read-only", "is a drill"), ("--take-over", "read-only target cannot"):
             self.assertIn(says, cloud.run("volume", "backup-target", "add", "offsite", option).stderr)
         self.assertEqual(versions(self.site, "vault"), stored)
@@ -498,7 +498,7 @@ class RecoveryTests(unittest.TestCase):
         cloud = NewCloud(self.addCleanup)
         ringfort("volume", "backup-target", "add", "usb", "--folder", folder, *self.key, "--data", cloud.data)
         # Until it has recovered, its copies would compete with the lost cloud's.
-        self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
+        self.assertEqual(cloud.command("cloud", "backup", "create")["targets"], [])
 
         done = cloud.run("cloud", "recover", "usb", "--json")
         report = json.loads(done.stdout)
@@ -514,7 +514,7 @@ class RecoveryTests(unittest.TestCase):
         # A new plan keeps the work that is left, and so does a cloud that takes over now.
         self.assertEqual(cloud.run("cloud", "recover", "usb", "--again", "--at", self.earlier).returncode, 1)
         third, source = NewCloud(self.addCleanup), ("cloud", "recover", "usb", "--folder", folder, *self.key)
-        cloud.command("cloud", "backup")
+        cloud.command("cloud", "backup", "create")
         self.refused(third, "several clouds", *source[2:])
         own = json.loads((cloud.data / "cluster.json").read_text())["cluster_id"]
         servers = third.command(*source, "--dry-run", "--cloud", own)["plan"]["servers"]
@@ -530,7 +530,7 @@ class RecoveryTests(unittest.TestCase):
         self.assertEqual(cloud.admin.status(*request), 409)
 
         # Now the folder has backups of two clouds, of which one has taken the other's place.
-        self.assertEqual(cloud.command("cloud", "backup")["targets"], ["usb"])
+        self.assertEqual(cloud.command("cloud", "backup", "create")["targets"], ["usb"])
         plan = third.command(*source, "--dry-run")
         self.assertEqual(plan["cloud"], own)
         self.assertEqual(len(plan["plan"]["servers"]), 3)
@@ -552,12 +552,12 @@ class RecoveryTests(unittest.TestCase):
         for words in (
             (*back_up, "--target", "usb"),
             ("server", "backup", "delete", self.db, "kept"),
-            ("cloud", "backup"),
+            ("cloud", "backup", "create"),
         ):
             self.assertIn(advice, old.run(*words).stderr)
         self.assertEqual(files(), before)
         eventually(lambda: "usb cannot be used" in old.run("doctor").stdout, "doctor reports it", 60, pause=1)
-        self.assertEqual(new.command("cloud", "backup")["targets"], ["usb"])
+        self.assertEqual(new.command("cloud", "backup", "create")["targets"], ["usb"])
 
         ringfort(*add, "--take-over", "--data", old.data)
         old.command("server", "backup", "delete", self.db, "kept")

@@ -37,7 +37,7 @@ class IncompleteBucketTests(unittest.TestCase):
         notes.put_object(Key="gone", Body=b"1")
         eventually(lambda: "gone" in current(thinned), "the note is replicated", 60)
         lost.command("kms", "disable", "archive")
-        lost.command("cloud", "backup")
+        lost.command("cloud", "backup", "create")
         lost.kill()
         thinned.delete_object(Key="gone", VersionId=thinned.head_object(Key="gone")["VersionId"])
 

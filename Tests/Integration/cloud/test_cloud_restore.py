@@ -60,7 +60,7 @@ class RestoreTests(unittest.TestCase):
         old = owner.boot(self.image, networks=[{"uuid": home}])
         doomed = owner.boot(self.image, networks=[{"uuid": home, "fixed_ip": "10.1.0.9"}])
         gone = owner.new_volume()
-        backup = self.cloud("backup")["name"]
+        backup = self.cloud("backup", "create")["name"]
 
         owner.remove(doomed)
         owner("DELETE", f"/volume/v3/volumes/{gone}")
@@ -116,7 +116,9 @@ class RestoreTests(unittest.TestCase):
         stack.delete()
         owner.boot(self.image, networks=[{"uuid": spare}], flavorRef=flavor)
 
-        (previous,) = (one["name"] for one in self.cloud("backups")["backups"] if "before-restore" in one["name"])
+        (previous,) = (
+            one["name"] for one in self.cloud("backup", "list")["backups"] if "before-restore" in one["name"]
+        )
         self.restore(previous)
         admin("GET", f"flavors/{unused}")
 
@@ -137,7 +139,7 @@ class RestoreTests(unittest.TestCase):
         for network in (old, other):
             interface("add", network)
         former = floating()["id"]
-        backup = self.cloud("backup")["name"]
+        backup = self.cloud("backup", "create")["name"]
         admin("DELETE", f"{NEUTRON}/floatingips/{former}")
         for network in (old, other):
             interface("remove", network)
@@ -168,7 +170,7 @@ class RestoreTests(unittest.TestCase):
         stack.create(firewall(22))
         ended.create(template({"net": resource("Neutron::Net")}))
         former = ended.resources()["net"]
-        backup = self.cloud("backup")["name"]
+        backup = self.cloud("backup", "create")["name"]
 
         stack.update(firewall(443))
         ended.delete()
@@ -212,7 +214,7 @@ class RestoreTests(unittest.TestCase):
         network, volume = admin.network(), admin.new_volume()
         disk = {"source_type": "volume", "destination_type": "volume", "uuid": volume}
         server = admin.boot(self.image, networks=[{"uuid": network}], block_device_mapping_v2=[disk])
-        backup = self.cloud("backup")["name"]
+        backup = self.cloud("backup", "create")["name"]
         newer = admin.new_volume()
         admin.write(newer, b"newer than every row".ljust(4096))
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
@@ -239,21 +241,21 @@ class RestoreTests(unittest.TestCase):
         ringfort("server", "snapshot", "create", server, "kept", "--data", self.node.data)
         self.sql("compute", "UPDATE server SET job_id = 'lost', last_job_id = 'lost', task_state = 'rebuilding'")
         self.sql("volumes", "UPDATE restore_point SET job_id = 'lost', status = 'restoring'")
-        backup = self.cloud("backup")["name"]
+        backup = self.cloud("backup", "create")["name"]
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
         self.sql("volumes", "DELETE FROM restore_point")
         self.assertEqual(self.restore(backup)[("interrupted", "server")], {server})
         self.assertIn("loss of the cloud's database", admin.settle(server, "ERROR")["fault"]["message"])
         self.assert_no_guest_was_touched()
-        ringfort("server", "snapshot", "rollback", server, "kept", "--data", self.node.data)
+        ringfort("server", "snapshot", "restore", server, "kept", "--data", self.node.data)
         admin.settle(server)
 
     def test_a_removed_schedule_comes_back_without_a_claim_on_what_it_made(self):
         server = self.admin.boot(self.image)
-        for words in (f"add daily --snapshot --server {server} --at 02:00 --keep-last 1", "run daily"):
+        for words in (f"create daily --snapshot --server {server} --at 02:00 --keep-last 1", "run daily"):
             ringfort("schedule", *words.split(), "--data", self.node.data)
-        backup = self.cloud("backup")["name"]
-        ringfort("schedule", "remove", "daily", "--data", self.node.data)
+        backup = self.cloud("backup", "create")["name"]
+        ringfort("schedule", "delete", "daily", "--data", self.node.data)
         self.restore(backup)
         (schedule,) = self.admin("GET", "os-schedules")["schedules"]
         self.assertEqual(self.admin("GET", f"os-schedules/{schedule['id']}/runs")["runs"], [])
@@ -277,12 +279,12 @@ class RestoreTests(unittest.TestCase):
         leaver = admin("POST", users, {"user": {"name": "leaver", "password": "secret"}})["user"]["id"]
         group = admin.neutron("security_group", name="web")["id"]
         rule = admin.neutron("security_group_rule", security_group_id=group, direction="ingress")["id"]
-        old = self.cloud("backup")["name"]
+        old = self.cloud("backup", "create")["name"]
         ringfort("backup", "create", file, "--data", self.node.data)
         admin("PATCH", f"{users}/{leaver}", {"user": {"enabled": False}})
         admin("DELETE", f"{NEUTRON}/security-group-rules/{rule}")
         flavor, volume = admin.flavor(), admin.new_volume()
-        self.cloud("backup")
+        self.cloud("backup", "create")
 
         def state():
             """Whether the user signs in, and the rule and the flavor exist."""
@@ -305,7 +307,7 @@ class RestoreTests(unittest.TestCase):
         self.assertEqual(named, {("kept", leaver), ("kept", rule)})
         self.assertEqual(state(), [False, False, False])
         flavor = admin.flavor()
-        self.cloud("backup")
+        self.cloud("backup", "create")
         restart_from_file("--force")
         self.assertEqual(state(), [False, False, False])
         self.cloud("restore", old, "--lift-revocations")
@@ -321,7 +323,7 @@ class PostgreSQLRestoreTests(RestoreTests):
         cls.enterClassContext(unittest.mock.patch.object(Cloud, "server", cls.server))
 
     def test_a_file_from_before_the_move_to_postgresql_takes_nothing_from_it(self):
-        self.cloud("backup")
+        self.cloud("backup", "create")
         flavor = self.admin.flavor()
         self.node.stop()
         mark = {"version": 1, "created": 1, "restored": 1 << 40, "rollback": True, "on_server": False}
@@ -333,11 +335,11 @@ class PostgreSQLRestoreTests(RestoreTests):
     def test_a_lost_database_is_filled_from_the_automatic_backup(self):
         admin = self.admin
         server = admin.boot(self.image, networks=[{"uuid": admin.network()}])
-        eventually(lambda: self.cloud("backups")["backups"], "the node takes a backup", DEADLINE_SECONDS)
-        earlier, volume = self.cloud("backups")["backups"], admin.new_volume()
+        eventually(lambda: self.cloud("backup", "list")["backups"], "the node takes a backup", DEADLINE_SECONDS)
+        earlier, volume = self.cloud("backup", "list")["backups"], admin.new_volume()
 
         def has_the_volume():
-            return self.cloud("backups")["backups"] != earlier and not self.restore("latest", "--dry-run")
+            return self.cloud("backup", "list")["backups"] != earlier and not self.restore("latest", "--dry-run")
 
         eventually(has_the_volume, "a change is followed by a backup", DEADLINE_SECONDS)
         self.node.stop()
@@ -352,7 +354,7 @@ class PostgreSQLRestoreTests(RestoreTests):
         admin.do(server, "os-stop", "SHUTOFF")
 
         # As after a point-in-time recovery under the running node.
-        self.cloud("backup")
+        self.cloud("backup", "create")
         self.sql("networks", "UPDATE network SET name = 'outdated'")
         self.sql("backups", "UPDATE newest_backup SET number = 1")
 

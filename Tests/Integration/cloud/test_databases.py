@@ -332,7 +332,7 @@ class DatabaseTests(DatabaseTestCase):
                 ringfort.ringfort("schedule", *words)
 
         hour_ago = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        schedule("add", "all", "--backup", "--all-databases", "--at", hour_ago, "--keep-last", 1)
+        schedule("create", "all", "--backup", "--all-databases", "--at", hour_ago, "--keep-last", 1)
         instance = self.user.create(flavorRef=self.small)
         schedule("run", "all")
         backups = self.user("GET", "backups")["backups"]
@@ -607,7 +607,7 @@ class PostgreSQLTests(OnPostgreSQL, DatabaseTests):
 class CloudRestoreTests(DatabaseTestCase):
     def test_a_restore_of_the_cloud_keeps_newer_instances_and_revives_no_deleted_one(self):
         old = self.user.create()
-        backup = ringfort.ringfort_json("cloud", "backup", "--data", self.store.data)["name"]
+        backup = ringfort.ringfort_json("cloud", "backup", "create", "--data", self.store.data)["name"]
         self.user.remove(old)
         new = self.user.create()
         listed = ringfort.ringfort_json("cloud", "restore", backup, "--data", self.store.data)["resources"]

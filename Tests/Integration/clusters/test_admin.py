@@ -246,40 +246,40 @@ class UserTests(unittest.TestCase):
         self.assertNotIn(facts["ST_KEY"], listing)
 
     def test_life_of_a_user_while_the_store_runs(self):
-        self.user("add", "acme:bob", "--key", "first key", "--role", ".admin")
+        self.user("create", "acme:bob", "--key", "first key", "--role", ".admin")
         self.wait_for_sign_in("acme:bob", "first key", 200)
         client = self.store.client("acme:bob", "first key")
         self.assertEqual(client("PUT", "/c").status, 201)
         self.user("set-key", "acme:bob", "--key", "second")
         self.wait_for_sign_in("acme:bob", "first key", 401)
         self.wait_for_sign_in("acme:bob", "second", 200)
-        self.user("remove", "acme:bob")
+        self.user("delete", "acme:bob")
         self.wait_for_sign_in("acme:bob", "second", 401)
         self.assertNotIn("acme:bob", self.names())
 
     def test_a_change_is_in_force_when_its_command_ends(self):
         rounds, right = 10, 0
         for number in range(rounds):
-            self.user("add", f"acme:u{number}", "--key", "key")
+            self.user("create", f"acme:u{number}", "--key", "key")
             right += sign_in(self.store.port, f"acme:u{number}", "key").status == 200
         # A machine that runs the tests may stand still for a moment.
         self.assertGreaterEqual(right, rounds - 2)
 
     def test_user_without_a_role_has_no_rights(self):
-        self.user("add", "plain:eve", "--key", "k")
+        self.user("create", "plain:eve", "--key", "k")
         self.wait_for_sign_in("plain:eve", "k", 200)
         self.assertEqual(self.store.client("plain:eve", "k")("PUT", "/c").status, 403)
 
     def test_mistakes_change_nothing(self):
         before = self.names()
         for arguments in (
-            ["add", "nocolon"],
-            ["add", "a:b", "--role", ".king"],
-            ["remove", "no:body"],
+            ["create", "nocolon"],
+            ["create", "a:b", "--role", ".king"],
+            ["delete", "no:body"],
             ["set-key", "no:body", "--key", "k"],
-            ["add", "admin:admin", "--key", "k"],
-            ["add", ":", "--key", "k"],
-            ["add", "a/b:c", "--key", "k"],
+            ["create", "admin:admin", "--key", "k"],
+            ["create", ":", "--key", "k"],
+            ["create", "a/b:c", "--key", "k"],
         ):
             self.assertNotEqual(self.user(*arguments, check=False).returncode, 0, arguments)
         self.assertEqual(self.names(), before)
@@ -289,7 +289,7 @@ class UserTests(unittest.TestCase):
         self.addCleanup(store.remove)
         store.start()
         store.stop()
-        done = ringfort("user", "add", "--data", store.data, "late:comer", "--role", ".admin")
+        done = ringfort("user", "create", "--data", store.data, "late:comer", "--role", ".admin")
         key = re.search(r"\S{16,}", done.stdout)
         self.assertIsNotNone(key, "a key is made up and shown once: " + done.stdout)
         store.start()

@@ -62,7 +62,7 @@ class ErasureTestCase(unittest.TestCase):
         cls.store.arguments += ["--replicate-every", "1", "--devices", "6"]
         cls.store.start()
         del cls.store.arguments[-2:]
-        cls.added = ringfort("policy", "add", "cold", "--erasure", "4+2", "--data", cls.store.data)
+        cls.added = ringfort("policy", "create", "cold", "--erasure", "4+2", "--data", cls.store.data)
         cls.s3 = connect(cls.store, retries={"total_max_attempts": 1})
         cls.addClassCleanup(cls.s3.close)
 
@@ -168,7 +168,7 @@ class ClientTests(ErasureTestCase):
             (("--erasure", "2+1", "--replicas", 3), "cannot be combined"),
             (("--erasure", "2+1", "--consistency", "eventual"), "cannot be combined"),
         ):
-            refused = ringfort("policy", "add", "other", *options, "--data", self.store.data, check=False)
+            refused = ringfort("policy", "create", "other", *options, "--data", self.store.data, check=False)
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn(message, refused.stderr)
         ringfort("policy", "set", "cold", "--alias", "archive", "--data", self.store.data)
@@ -324,7 +324,7 @@ class NodeTests(JoinTestCase):
         for number in range(2, 6):
             ringfort("device", "drain", "--data", first.data, f"one/d{number}")
         ringfort("rebalance", "status", "--watch", "--data", first.data, timeout=600)
-        added = ringfort("policy", "add", "cold", "--erasure", "4+2", "--data", first.data)
+        added = ringfort("policy", "create", "cold", "--erasure", "4+2", "--data", first.data)
         self.assertEqual(added.stderr, "")
         client = first.client()
         self.addCleanup(client.close)
@@ -346,7 +346,7 @@ class ServiceTests(unittest.TestCase):
     def test_images_volumes_and_backups(self):
         store = Cloud().start()
         self.addCleanup(store.remove)
-        ringfort("policy", "add", "cold", "--erasure", "2+2", "--default", "--data", store.data)
+        ringfort("policy", "create", "cold", "--erasure", "2+2", "--default", "--data", store.data)
         api, contents = VolumeAPI(store, store.cloud_port), data(3 * MIB)
         kind = api.make_type("cold", **{"ringfort:storage_policy": "cold"})
         image = api.make_image(contents)

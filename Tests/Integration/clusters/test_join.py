@@ -301,7 +301,7 @@ class TokenTests(JoinTestCase):
         self.assertIn("expired", self.refusal(node, late))
         self.assertIn("damaged", self.refusal(node, late[:-3]))
         with tempfile.TemporaryDirectory() as other:
-            ringfort("user", "add", "--data", other, "a:a")
+            ringfort("user", "create", "--data", other, "a:a")
             foreign = ringfort_json("token", "create", "--data", other)["token"]
         self.assertIn("not issued by this cluster", self.refusal(node, foreign))
 

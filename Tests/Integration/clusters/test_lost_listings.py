@@ -97,7 +97,7 @@ class LostListingTests(JoinTestCase):
         fifth = node.data / "devices" / "d5"
         fifth.mkdir()
         self.command("device", "add", fifth)
-        self.assertEqual(self.command("policy", "add", "precious", "--replicas", 5, "--default").stderr, "")
+        self.assertEqual(self.command("policy", "create", "precious", "--replicas", 5, "--default").stderr, "")
         buckets = [f"bucket-{number}" for number in range(3)]
         for bucket in buckets:
             self.fill(s3, bucket, is_versioned=False)
@@ -134,7 +134,7 @@ class LostListingTests(JoinTestCase):
         node = self.nodes[0]
         # That keeps the listings at three replicas.
         self.command("rebalance", "pause")
-        self.command("policy", "add", "precious", "--replicas", 4, "--default")
+        self.command("policy", "create", "precious", "--replicas", 4, "--default")
         # The account survives. Of the buckets' own tables two do not, and a quarter of all other tables is lost too.
         survivor = min(self.holders("AUTH_admin"))
         names = (f"bucket-{number}" for number in itertools.count())

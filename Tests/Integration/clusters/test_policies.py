@@ -20,7 +20,7 @@ class PolicyTests(StoreTestCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.policy("add", "everywhere", "--replicas", 4, "--alias", "gold")
+        cls.policy("create", "everywhere", "--replicas", 4, "--alias", "gold")
 
     @classmethod
     def policy(cls, action, *arguments):
@@ -96,7 +96,7 @@ class PolicyTests(StoreTestCase):
 
     def test_defaults_and_closed_policies(self):
         self.addCleanup(self.policy, "set", "Policy-0", "--default")
-        self.policy("add", "closed")
+        self.policy("create", "closed")
         self.policy("set", "everywhere", "--default")
         self.policy("set", "closed", "--deprecated")
         self.assertEqual(self.make("/by-default").status, 201)
@@ -185,7 +185,7 @@ class ClusterPolicyTests(JoinTestCase):
 
     def test_all_nodes_know_them_and_data_moves_in_all_rings(self):
         one = self.nodes[0]
-        ringfort("policy", "add", "--data", one.data, "second", "--replicas", 2)
+        ringfort("policy", "create", "--data", one.data, "second", "--replicas", 2)
         client = one.client()
         self.assertEqual(client("PUT", "/c", headers={"X-Storage-Policy": "second"}).status, 201)
         names = [f"o{number:02}" for number in range(40)]
@@ -201,7 +201,7 @@ class ClusterPolicyTests(JoinTestCase):
 
     def test_a_replica_that_lacks_a_container_does_not_change_its_policy(self):
         one, policy = self.nodes[0], {"X-Storage-Policy": "second"}
-        ringfort("policy", "add", "--data", one.data, "second")
+        ringfort("policy", "create", "--data", one.data, "second")
         self.grow_and_settle()
         self.nodes[2].kill()
         client = one.client()
@@ -221,7 +221,7 @@ class ClusterPolicyTests(JoinTestCase):
 
     def test_an_eventual_policy_goes_on_without_a_majority(self):
         one = self.nodes[0]
-        ringfort("policy", "add", "--data", one.data, "loose", "--consistency", "eventual")
+        ringfort("policy", "create", "--data", one.data, "loose", "--consistency", "eventual")
         self.grow_and_settle()
         client = one.client()
         self.assertEqual(client("PUT", "/loose", headers={"X-Storage-Policy": "loose"}).status, 201)

@@ -36,7 +36,7 @@ def until(test, condition, message):
 
 
 def add_user(test, data, port, user, role):
-    ringfort("user", "add", "--data", data, user, "--key", "k", "--role", role)
+    ringfort("user", "create", "--data", data, user, "--key", "k", "--role", role)
     until(test, lambda: sign_in(port, user, "k").status == 200, f"{user} can't sign in")
     client = Client(port, user, "k")
     test.addCleanup(client.close)

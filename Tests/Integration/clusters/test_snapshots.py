@@ -31,7 +31,7 @@ class SnapshotTests(unittest.TestCase):
         client = self.client(one)
         for path in ("/kept", "/gone", *(f"/kept/{name}" for name in NAMES)):
             self.assertEqual(client("PUT", path, b"text" if path.count("/") == 2 else None).status, 201)
-        ringfort("user", "add", "old:gone", "--key", "key", "--data", one.data)
+        ringfort("user", "create", "old:gone", "--key", "key", "--data", one.data)
         eventually(lambda: sign_in(self.nodes[2].port, "old:gone", "key").status == 200, "the user has spread")
         return self.nodes
 
@@ -88,7 +88,7 @@ class SnapshotTests(unittest.TestCase):
         client = self.client(one)
         for path in ("/gone", *(f"/kept/{name}" for name in NAMES)):
             self.assertEqual(client("DELETE", path).status, 204)
-        ringfort("user", "remove", "old:gone", "--data", one.data)
+        ringfort("user", "delete", "old:gone", "--data", one.data)
         eventually(lambda: not any(device["tombstones"] for device in one.status()["devices"]), "a purge", 90)
         self.outlive_snapshot(three)
 

@@ -8,7 +8,7 @@ from harness.command_user import Terminal
 from harness.object_commands import CommandTestCase
 
 # The last words of the commands that only read.
-READERS = {"list", "show", "status", "verify", "help"}
+READERS = {"list", "show", "status", "verify", "check", "help"}
 # All other commands without --yes, by group. They destroy nothing, or only a setting that can be entered again, or only
 # the file or object that they are told to overwrite.
 REVERSIBLE = {
@@ -42,7 +42,7 @@ REVERSIBLE = {
     "server": "attach clone close console detach migrate open reboot rename ssh start stop",
     "server address": "attach",
     "server backup": "attach create detach forget import protect restore unprotect",
-    "server snapshot": "attach create detach restore rollback",
+    "server snapshot": "attach create detach restore",
     "settings": "set unset",
     "token": "create",
     "user": "create disable enable set-key",

@@ -70,7 +70,7 @@ class EveryDoorTests(CommandTestCase):
 
         self.succeed("bucket", "transfer", "lab/notes", "--to", "web", *node)
         self.assertNotIn("notes", self.succeed("ls"))
-        pair = self.succeed("key", "add", "carl", *root, "--json")
+        pair = self.succeed("key", "create", "carl", *root, "--json")
         client = connect(cloud, pair["access_key"], pair["secret_key"])
         self.addCleanup(client.close)
         oldest = client.list_object_versions(Bucket="notes")["Versions"][1]["VersionId"]
@@ -103,7 +103,7 @@ class EveryDoorTests(CommandTestCase):
     def test_the_last_administrator_stays(self) -> None:
         password = cloud.variables()["OS_PASSWORD"]
         self.succeed("login", url, "--user", "admin", typed=password)
-        for command in ("disable", "remove"):
+        for command in ("disable", "delete"):
             self.assertIn("last administrator", self.refuse("user", command, "admin"))
         visitor = Visitor(cloud.cloud_port)
         visitor.submit(visitor.get(""), user="admin", password=password)
@@ -114,7 +114,7 @@ class EveryDoorTests(CommandTestCase):
 
     def test_a_namesake_in_the_identity_service_is_named(self) -> None:
         node = ("--data", cloud.data)
-        self.succeed("user", "add", "old:ann", *node)
+        self.succeed("user", "create", "old:ann", *node)
         self.assertIn("old:ann (IAM user of the store)", self.succeed("user", "list", *node))
         other = admin("POST", "/identity/v3/users", {"user": {"name": "old", "password": "x"}})["user"]["id"]
         # As release 1.0 has allowed it.
@@ -125,7 +125,7 @@ class EveryDoorTests(CommandTestCase):
             done = self.execute("ringfort", "user", command, "old:ann", *node)
             self.assertEqual(done.returncode, status, done.stderr)
             self.assertIn(f"ringfort user {command} {other}", done.stderr)
-        self.succeed("user", "remove", other, *node)
+        self.succeed("user", "delete", other, *node)
 
 
 class LoginTests(UserTestCase):

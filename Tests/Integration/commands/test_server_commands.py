@@ -88,7 +88,7 @@ class MemberTests(ServerTestCase):
         self.server("clone", "web", "copy")
         shown = self.succeed("server", "show", "copy")
         self.assertRegex(shown, r"(?s)at /dev/sda, on scsi.*copy-data \(1 GiB\) at /dev/sdb, on scsi")
-        for server, device in (("web", "vdb"), ("copy", "sdb")):
+        for server, device in (("web", "/dev/sdb"), ("copy", "sdb")):
             self.server("detach", server, "--volume", device)
             self.assertEqual(self.server("show", server)["drives"], [])
 
@@ -212,7 +212,7 @@ class MemberTests(ServerTestCase):
         self.assertIn("Quota exceeded", self.refuse("server", "resize", "tiny", "--memory", "801"))
         admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"ram": 1600}})
         self.server("snapshot", "create", "tiny", "first")
-        self.server("snapshot", "rollback", "tiny", "first", "--new-server", "copy")
+        self.server("snapshot", "restore", "tiny", "first", "--new-server", "copy")
         self.assertEqual(self.size("show", "copy"), (2, 768, 3))
         private = admin.flavor(**{"os-flavor-access:is_public": False})
         sizes = ("2c-64m-1g", "1c-513m-1g", "1c-64m-2g", "0c-64m-1g", "1c-63m-1g", "1c-64m-0g", "1-64-1", "")

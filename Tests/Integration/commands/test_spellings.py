@@ -1,13 +1,12 @@
-"""Help has one spelling for each idea, and the command line still takes every released one."""
+"""Help has one spelling for each idea, and the command line takes what the last release has shown."""
 # run.py: level=ci part=store
 
 import functools
 import json
 import pathlib
-import re
 import unittest
 
-from harness.ringfort import ROOT, ringfort
+from harness.ringfort import ringfort
 
 # What they add exists without them, and outlasts its removal.
 JOINING = {"device", "node", "ring", "remote", "volume backup-target"}
@@ -71,34 +70,20 @@ class SpellingTests(unittest.TestCase):
         self.assertGreater(len(RELEASED), 150)
         for name, options in RELEASED:
             with self.subTest(name):
-                command = tree().get(name) or described(*name.split())
-                if default := command.get("defaultSubcommand"):
-                    command = next(one for one in command["subcommands"] if one["commandName"] == default)
-                # The parser adds `help` to the command that it is asked to describe.
-                self.assertLessEqual({one["commandName"] for one in command.get("subcommands", ())}, {"help"})
-                for option in set(options) - options_of(command):
-                    # The parser asks for the value only of an option that it knows.
-                    refusal = ringfort(*name.split(), "--unknown", option.rstrip("="), check=False).stderr
-                    self.assertRegex(refusal, "^Error: Missing value for '--", option)
+                self.assertLessEqual(set(options), options_of(tree()[name]))
 
-    def test_the_two_commands_for_cloud_backups_keep_their_meanings(self):
-        self.assertEqual(described("cloud", "backups")["commandName"], "list")
-        self.assertEqual(tree()["cloud backup"]["defaultSubcommand"], "create")
-
-    def test_messages_and_the_manual_name_the_shown_commands(self):
-        hidden = [name for name, _ in RELEASED if name not in tree()]
-        pattern = re.compile(rf"ringfort (?:{'|'.join(hidden)})\b|login .*--ca-cert|(?<![\w-])--secret-file")
-        files = [ROOT / "README.md", *ROOT.glob("Documentation/**/*.md"), *ROOT.glob("Sources/**/*.swift")]
-        found = [
-            (file.name, match)
-            for file in files
-            if file.name != "CommandSpelling.swift"
-            for match in pattern.findall(file.read_text().partition("## Earlier spellings")[0])
-        ]
-        self.assertEqual(found, [])
+    def test_a_script_that_names_no_subcommand_does_not_believe_in_a_backup(self):
+        done = ringfort("cloud", "backup", check=False)
+        self.assertEqual(done.returncode, 64)
+        self.assertIn("`ringfort cloud backup create`", done.stderr)
 
     def test_a_wrong_subcommand_gets_a_suggestion(self):
-        for typed, meant in (("servr list --json", "server"), ("cloud backup lst", "cloud backup list")):
+        for typed, meant in (
+            ("servr list --json", "server"),
+            ("cloud backup lst", "cloud backup list"),
+            ("cloud backups", "cloud backup"),
+            ("user add a:b", "user create"),
+        ):
             done = ringfort(*typed.split(), check=False)
             self.assertEqual(done.returncode, 64)
             self.assertIn(f"Did you mean `ringfort {meant}`?", done.stderr)

@@ -176,7 +176,7 @@ class ObjectTests(DashboardTestCase):
 
     @full_only
     def test_the_storage_policy(self):
-        ringfort("policy", "add", "--data", CLOUD.data, "scratch", "--replicas", "2")
+        ringfort("policy", "create", "--data", CLOUD.data, "scratch", "--replicas", "2")
         eventually(lambda: "scratch" in self.user.get("buckets", action="create").text, "the policy is offered", 60)
         settings = self.user.click(self.make_bucket(policy="scratch"), "Bucket settings")
         self.assertIn("Storage policy scratch", settings.text)

@@ -43,7 +43,7 @@ class AccountTests(unittest.TestCase):
         self.open = "all-buckets?" + urllib.parse.urlencode({"action": "open", "id": f"{self.account}/{self.bucket}"})
 
     def add_user(self, name, *options):
-        key = re.search(r"key: (\S+)", ringfort("user", "add", name, "--data", self.cloud.data, *options).stdout)[1]
+        key = re.search(r"key: (\S+)", ringfort("user", "create", name, "--data", self.cloud.data, *options).stdout)[1]
         eventually(lambda: sign_in(self.cloud.port, name.encode(), key).status == 200, "the user exists", SECONDS)
         return key
 

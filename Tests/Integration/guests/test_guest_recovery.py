@@ -108,7 +108,7 @@ class RecoveryTests(unittest.TestCase):
         site.s3.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
         (site.scratch / "secret").write_text(site.secret)
         bucket = ("--s3", f"http://127.0.0.1:{site.port}", "--bucket", "vault", "--key-file", site.scratch / "key")
-        bucket += ("--user", site.access_key, "--secret-file", site.scratch / "secret")
+        bucket += ("--user", site.access_key, "--secret-key-file", site.scratch / "secret")
         self.authority = Identity("authority")
         self.shop = Identity("shop.test", self.authority)
 
@@ -119,7 +119,7 @@ class RecoveryTests(unittest.TestCase):
         self.command("volume", "backup-target", "add", "offsite", *bucket, "--default", "--lock", "30d")
         for server in "db", "web":
             self.command("server", "backup", "create", server)
-        self.command("cloud", "backup")
+        self.command("cloud", "backup", "create")
         self.lose(self.cloud)
 
         self.new_cloud()

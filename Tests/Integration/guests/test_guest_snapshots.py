@@ -55,7 +55,7 @@ class LogTests(unittest.TestCase):
         self.flavor = self.api.flavor(ram=128)
         self.command(
             *("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{self.port}", "--default"),
-            *("--bucket", self.bucket, "--user", self.user, "--secret-file", self.remote.scratch / "secret"),
+            *("--bucket", self.bucket, "--user", self.user, "--secret-key-file", self.remote.scratch / "secret"),
             *("--key-file", self.remote.scratch / "backup.key"),
         )
 
@@ -108,7 +108,7 @@ class LogTests(unittest.TestCase):
         self.ssh("sync")
         self.start_writing(0)
         lengths = self.during(lambda: self.command("server", "snapshot", "create", "web", "first"))
-        self.command("server", "snapshot", "rollback", "web", "first")
+        self.command("server", "snapshot", "restore", "web", "first")
         self.assert_log(lengths)
         return key
 

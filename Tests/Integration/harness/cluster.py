@@ -66,7 +66,7 @@ class Cluster:
                 ringfort("ring", "add", builder, *place, "--weight", 100)
             ringfort("ring", "rebalance", builder)
         self.key = secrets.token_hex(24)
-        ringfort("user", "add", "--data", self.shared, "admin:admin", "--key", self.key, "--role", ".admin")
+        ringfort("user", "create", "--data", self.shared, "admin:admin", "--key", self.key, "--role", ".admin")
         if not self.is_new:
             path = self.shared / "cluster.json"
             path.write_text(json.dumps(json.loads(path.read_text()) | {"version": 1}))

@@ -42,7 +42,7 @@ class DiskCloud(ComputeCloud):
         self.options = [*self.arguments, "--replicate-every", "2"]
         self.disks = [self.scratch / f"disk-{name}" for name in "abc"]
         self.start_on_disks()
-        self.run("policy", "add", "cold", "--erasure", "2+1")
+        self.run("policy", "create", "cold", "--erasure", "2+1")
         networks = NetworkAPI(self, self.cloud_port)
         self.public = networks.create("network", name="public", **PUBLIC)["id"]
         networks.subnet("203.0.113.0/24", self.public, name="public")
@@ -113,19 +113,19 @@ class Filling:
         (site.scratch / "secret").write_text(site.secret)
         (site.scratch / "policy").write_text(policy("s3:*"))
         self.target = ("--s3", f"http://127.0.0.1:{site.port}", "--bucket", "vault", "--user", site.access_key)
-        self.target += ("--secret-file", site.scratch / "secret", "--key-file", site.scratch / "key")
+        self.target += ("--secret-key-file", site.scratch / "secret", "--key-file", site.scratch / "key")
         add_remote(cloud, "peer", site, "--account", self.project)
         for words in (
             ("volume", "backup-target", "add", "offsite", *self.target, "--default"),
-            ("user", "add", "photos:ann", "--key", "anns-key", "--role", ".admin"),
-            ("user", "add", "photos:leaver", "--key", "leavers-key", "--role", ".admin"),
+            ("user", "create", "photos:ann", "--key", "anns-key", "--role", ".admin"),
+            ("user", "create", "photos:leaver", "--key", "leavers-key", "--role", ".admin"),
             ("user", "policy", "set", "photos:ann", "all", site.scratch / "policy"),
-            ("key", "add", "photos:ann"),
+            ("key", "create", "photos:ann"),
             ("limit", "set", "account", "photos", "--requests-per-second", "500"),
-            ("quota", "set", "account", "photos", "--objects", "9"),
+            ("quota", "set", "account", "photos", "--max-objects", "9"),
             ("settings", "set", "audit.days", "77"),
             ("settings", "set", "notifications.targets", f"hook={self.webhook.url}"),
-            ("alert", "add", "chat", "--webhook", self.webhook.url),
+            ("alert", "create", "chat", "--webhook", self.webhook.url),
             ("identity", "passwords", "--lock-after", "50"),
         ):
             cloud.run(*words)
@@ -292,7 +292,7 @@ class Filling:
         reports.put_bucket_acl(ACL="log-delivery-write")
         logging = {"TargetBucket": reports.name, "TargetPrefix": "logs/"}
         quiet.put_bucket_logging(BucketLoggingStatus={"LoggingEnabled": logging})
-        self.cloud.run("quota", "set", "bucket", f"{self.project}/{bucket.name}", "--objects", "99")
+        self.cloud.run("quota", "set", "bucket", f"{self.project}/{bucket.name}", "--max-objects", "99")
         self.cloud.run("limit", "set", "bucket", f"{self.project}/{bucket.name}", "--requests-per-second", "5000")
 
     def fill_images(self):

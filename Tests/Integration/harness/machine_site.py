@@ -40,7 +40,7 @@ class MachineSite(Machine):
             replicate(bucket, rule("other", SHARED))
         self.s3.create_bucket(Bucket="backups")
         target = ("--s3", f"http://{self.address}:8080", "--bucket", "backups", "--user", keys[0])
-        secrets = ("--secret-file", self.folder / "secret", "--key-file", self.folder / "key")
+        secrets = ("--secret-key-file", self.folder / "secret", "--key-file", self.folder / "key")
         first.ringfort("volume", "backup-target", "add", BACKUP_TARGET, *target, *secrets)
 
     def s3_at(self, machine):

@@ -77,7 +77,7 @@ class S3TestCase(ClientTestCase):
     def connect_other(self):
         """A user of another account: `other:bob`."""
         # Another test may have made him.
-        ringfort("user", "add", "--data", self.store.data, "other:bob", "--key", "k", "--role", ".admin", check=False)
+        ringfort("user", "create", "--data", self.store.data, "other:bob", "--key", "k", "--role", ".admin", check=False)
         other = connect(self.store, "other:bob", "k")
         self.addCleanup(other.close)
         return other

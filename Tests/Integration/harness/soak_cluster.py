@@ -89,8 +89,8 @@ class SoakCluster(TortureCluster):
         site.up("--devices", 1, "--replicas", 1)
         self.keys, self.password = first.keys(), first.credentials()["ST_KEY"]
         # With one device on each node, this code can be read but not written while a node is down.
-        first.run("policy", "add", "cold", "--erasure", "2+1")
-        first.run("policy", "add", "lz4", "--compression", "lz4")
+        first.run("policy", "create", "cold", "--erasure", "2+1")
+        first.run("policy", "create", "lz4", "--compression", "lz4")
         first.run("settings", "set", "s3.lifecycle-day", LIFECYCLE_DAY_SECONDS)
         for node in self.members:
             node.serve_cloud()

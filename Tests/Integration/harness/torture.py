@@ -78,7 +78,7 @@ class Run:
         first = self.reader()
         # Half of the containers use erasure coding. Two parity fragments let writes go on without one node.
         code = f"{len(self.cluster.members) - 2}+2"
-        ringfort("policy", "add", "cold", "--erasure", code, "--data", self.cluster.members[0].data)
+        ringfort("policy", "create", "cold", "--erasure", code, "--data", self.cluster.members[0].data)
         # Listings do not ride out every fault while they gain replicas for it.
         ringfort("rebalance", "status", "--watch", "--data", self.cluster.members[0].data, timeout=300)
         for number, container in enumerate(CONTAINERS):

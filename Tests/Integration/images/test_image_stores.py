@@ -25,7 +25,7 @@ class ImageStoreTests(unittest.TestCase):
         # One that was there when there was nothing to choose.
         cls.first = cls.cloud.image.create_image("first", filename=str(cls.disk), disk_format="raw", container_format="bare")
         for name in ("deep", "safe"):
-            ringfort("policy", "add", "--data", cls.store.data, name)
+            ringfort("policy", "create", "--data", cls.store.data, name)
 
     def openstack(self, *arguments, status=0):
         done = run_client(arguments, {**os.environ, **self.store.variables()})
@@ -68,7 +68,7 @@ class ImageStoreTests(unittest.TestCase):
         store = Cloud().start()
         self.addCleanup(store.remove)
         cloud = connect(store)
-        ringfort("policy", "add", "--data", store.data, "deep", "--default")
+        ringfort("policy", "create", "--data", store.data, "deep", "--default")
         disk = self.scratch / "large"
         with open(disk, "wb") as file:
             file.truncate(300 * MIB)

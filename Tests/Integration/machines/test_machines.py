@@ -125,7 +125,7 @@ class MachineTests(unittest.TestCase):
         cloud, guest = self.cloud, self.guest
         first, second, third = cloud.machines
         network = cloud.neutron("network", name="deleted-by-mistake")["id"]
-        backup = json.loads(first.ringfort("cloud", "backup", "--json"))["name"]
+        backup = json.loads(first.ringfort("cloud", "backup", "create", "--json"))["name"]
         cloud("DELETE", f"/networking/v2.0/networks/{network}")
         guest.move_to(first if guest.host() is second else second)
         newer = cloud.launch("newer", third)
@@ -143,7 +143,7 @@ class MachineTests(unittest.TestCase):
     def test_5_the_database_is_lost_on_every_node_and_restored(self):
         cloud, guest = self.cloud, self.guest
         second = cloud.machines[1]
-        second.ringfort("cloud", "backup")
+        second.ringfort("cloud", "backup", "create")
         with self.assertRaisesRegex(AssertionError, "still has a database"):
             self.restore(second, "latest", "--new-database")
         with Counter(guest) as counter:

@@ -61,7 +61,7 @@ class OperatorPageTests(PageTestCase):
 
     def test_cloud_backups(self):
         self.follow("cloud-backups.md")
-        self.assertIn("before-restore", self.shell("ringfort cloud backups"))
+        self.assertIn("before-restore", self.shell("ringfort cloud backup list"))
 
 
 class StorePageTests(PageTestCase):

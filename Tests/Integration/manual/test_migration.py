@@ -461,7 +461,7 @@ class SwiftTests(GuideTestCase):
         source = os.environ.get("RINGFORT_TEST_SWIFT_AUTH")
         if not source:
             other = Server(self.addCleanup, self.scratch, name="old").start()
-            ringfort("user", "add", "--data", other.data, "photos:ann", "--key", "old-password", "--role", ".admin")
+            ringfort("user", "create", "--data", other.data, "photos:ann", "--key", "old-password", "--role", ".admin")
             source = f"http://127.0.0.1:{other.port}/auth/v1.0"
         old = self.connect(source)
         old.post_account({"X-Account-Meta-Temp-URL-Key": "key"})

@@ -55,8 +55,8 @@ class StoreAlertTests(AlertTestCase):
 
     def test_a_problem_is_reported_once_and_so_is_a_failing_channel(self):
         store, mail = self.store, MailServer(self.addCleanup, RCPT="550 no")
-        self.alert(store, "add", "hook", "--webhook", self.hook.url, "--token-file", "-", stdin="s3cret\n")
-        self.alert(store, "add", "ops", *mail.options, "--no-tls")
+        self.alert(store, "create", "hook", "--webhook", self.hook.url, "--token-file", "-", stdin="s3cret\n")
+        self.alert(store, "create", "ops", *mail.options, "--no-tls")
         disk = store.data / "devices/sdé"
         disk.mkdir()
         self.expect("unused-disk", FIRING)
@@ -85,7 +85,7 @@ class StoreAlertTests(AlertTestCase):
         def attempt(server, fails=None, password="s3cret", host="localhost"):
             options = [option.replace("localhost", host) for option in server.options]
             options += ["--user", "robot", "--password-file", "-", "--replace"]
-            self.alert(self.store, "add", "ops", *options, stdin=password)
+            self.alert(self.store, "create", "ops", *options, stdin=password)
             self.alert(self.store, "test", fails=fails)
 
         for scheme in ("smtp", "smtps"):
@@ -109,20 +109,20 @@ class StoreAlertTests(AlertTestCase):
             ("LOGIN XOAUTH2", oauth, "s3cret", None),
         ):
             server.mechanisms = mechanisms
-            self.alert(self.store, "add", "ops", *server.options, *options, "--replace", stdin=secret)
+            self.alert(self.store, "create", "ops", *server.options, *options, "--replace", stdin=secret)
             self.alert(self.store, "test", "ops", fails=fails)
         self.assertIn(".", server.greetings[0])
         self.assertEqual(server.greetings[-1], "out.example.com")
         self.assertEqual(tokens.received[-1]["scope"], "https://outlook.office365.com/.default")
-        self.alert(self.store, "add", "chat", "--webhook", self.hook.url, "--format", "discord")
+        self.alert(self.store, "create", "chat", "--webhook", self.hook.url, "--format", "discord")
         self.alert(self.store, "test", "chat")
         self.assertTrue(any("This is a test" in message["content"] for message in self.hook.received))
 
     def test_a_silent_mail_server_holds_up_neither_a_webhook_nor_a_stop(self):
         servers = {verb: MailServer(self.addCleanup, **{verb: None}) for verb in ("GREETING", "MESSAGE", "QUIT")}
         for verb, server in servers.items():
-            self.alert(self.store, "add", verb.lower(), *server.options, "--no-tls")
-        self.alert(self.store, "add", "web", "--webhook", "-", stdin=self.hook.url)
+            self.alert(self.store, "create", verb.lower(), *server.options, "--no-tls")
+        self.alert(self.store, "create", "web", "--webhook", "-", stdin=self.hook.url)
         (self.store.data / "devices/sde").mkdir()
         eventually(lambda: all(verb in server.commands for verb, server in servers.items()), "all hang")
         began = time.monotonic()
@@ -131,29 +131,29 @@ class StoreAlertTests(AlertTestCase):
         self.assertLess(time.monotonic() - began, 15)
 
     def test_a_silent_mail_server_times_out(self):
-        self.alert(self.store, "add", "ops", *MailServer(self.addCleanup, MESSAGE=None).options, "--no-tls")
+        self.alert(self.store, "create", "ops", *MailServer(self.addCleanup, MESSAGE=None).options, "--no-tls")
         self.alert(self.store, "test", fails="has not responded in time")
 
     def test_bad_input(self):
         mail, hook = MailServer(self.addCleanup).options, ("--webhook", self.hook.url)
-        self.alert(self.store, "add", "hook", *hook)
+        self.alert(self.store, "create", "hook", *hook)
         self.hook.status = 404
         for says, *words in (
-            ("--replace", "add", "hook", *hook),
-            ("lower-case", "add", "A b", *hook),
-            ("give either", "add", "a", *hook, *mail),
-            ("http or https", "add", "a", "--webhook", self.hook.url.replace("http", "ftp")),
-            ("smtp://HOST:PORT", "add", "a", "--smtp", self.hook.url, *mail[2:]),
-            ("not an address", "add", "a", *mail, "--to", "a@example.com\r\nDATA"),
-            ("need TLS", "add", "a", *mail, "--no-tls", "--user", "robot", "--password-file", "-"),
-            ("--format is", "add", "a", *hook, "--format", "irc"),
-            ("fully qualified", "add", "a", *mail, "--helo", "node1"),
-            ("OAuth needs", "add", "a", *mail, "--oauth-client", "app"),
-            ("no channel a", "remove", "a"),
+            ("--replace", "create", "hook", *hook),
+            ("lower-case", "create", "A b", *hook),
+            ("give either", "create", "a", *hook, *mail),
+            ("http or https", "create", "a", "--webhook", self.hook.url.replace("http", "ftp")),
+            ("smtp://HOST:PORT", "create", "a", "--smtp", self.hook.url, *mail[2:]),
+            ("not an address", "create", "a", *mail, "--to", "a@example.com\r\nDATA"),
+            ("need TLS", "create", "a", *mail, "--no-tls", "--user", "robot", "--password-file", "-"),
+            ("--format is", "create", "a", *hook, "--format", "irc"),
+            ("fully qualified", "create", "a", *mail, "--helo", "node1"),
+            ("OAuth needs", "create", "a", *mail, "--oauth-client", "app"),
+            ("no channel a", "delete", "a"),
             ("404", "test", "hook"),
         ):
             self.alert(self.store, *words, fails=says, stdin="s3cret")
-        self.alert(self.store, "remove", "hook")
+        self.alert(self.store, "delete", "hook")
         eventually(lambda: "alert-channel-failing" not in self.checks(self.store), "its failure has gone with it")
 
 
@@ -170,7 +170,7 @@ class ClusterAlertTests(AlertTestCase):
         (one.data / "devices/sde").mkdir()
         two.join(one.token())
         self.hook.refused_nodes = ["one"]
-        self.alert(two, "add", "hook", "--webhook", self.hook.url)
+        self.alert(two, "create", "hook", "--webhook", self.hook.url)
         three.join(one.token())
         self.expect("unused-disk/one", FIRING)
         self.hook.refused_nodes = []
@@ -195,10 +195,10 @@ class CloudAlertTests(OnPostgreSQL, AlertTestCase):
     def test_a_failed_schedule_outlasts_an_outage_of_the_database(self):
         cloud = ComputeCloud().start()
         self.addCleanup(cloud.remove)
-        self.alert(cloud, "add", "hook", "--webhook", self.hook.url)
+        self.alert(cloud, "create", "hook", "--webhook", self.hook.url)
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
         add = ("nightly", "--snapshot", "--tag", "typo", "--at", at, "--keep-last", 1)
-        ringfort("schedule", "add", *add, "--data", cloud.data)
+        ringfort("schedule", "create", *add, "--data", cloud.data)
         ringfort("schedule", "run", "nightly", "--data", cloud.data, check=False)
         self.expect("schedule-failed", FIRING)
         self.server.kill()
@@ -207,7 +207,7 @@ class CloudAlertTests(OnPostgreSQL, AlertTestCase):
         self.server.start()
         self.expect("database-unavailable", OVER)
         self.expect("schedule-failed", FIRING)
-        ringfort("schedule", "edit", "nightly", "--all-servers", "--data", cloud.data)
+        ringfort("schedule", "set", "nightly", "--all-servers", "--data", cloud.data)
         ringfort("schedule", "run", "nightly", "--data", cloud.data)
         self.expect("schedule-failed", OVER)
 
@@ -234,9 +234,9 @@ class OffsiteAlertTests(AlertTestCase):
             cloud.stop()
             cloud.start()
 
-        self.alert(cloud, "add", "hook", "--webhook", self.hook.url)
+        self.alert(cloud, "create", "hook", "--webhook", self.hook.url)
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        back_up("add", "all", "--backup", "--all-servers", "--all-projects", "--at", at, "--keep-last", 1)
+        back_up("create", "all", "--backup", "--all-servers", "--all-projects", "--at", at, "--keep-last", 1)
         self.expect(f"backup-overdue/server {server}", FIRING)
         self.assertIn("no recent off-site backup: web", run("doctor", "--data", cloud.data).stdout)
         self.assertRegex(self.hook.received[-1]["text"], "The server web [^<@]* has no recent")
@@ -244,8 +244,8 @@ class OffsiteAlertTests(AlertTestCase):
         (self.scratch / "secret").write_text(remote.credentials()["ST_KEY"])
         (self.scratch / "key").write_text(os.urandom(32).hex())
         target = ["--s3", f"http://127.0.0.1:{remote.port}", "--bucket", "backups", "--user", "admin:admin"]
-        target += ["--secret-file", self.scratch / "secret", "--key-file", self.scratch / "key"]
+        target += ["--secret-key-file", self.scratch / "secret", "--key-file", self.scratch / "key"]
         ringfort("volume", "backup-target", "add", "offsite", *target, "--data", cloud.data)
-        back_up("edit", "all", "--target", "offsite")
+        back_up("set", "all", "--target", "offsite")
         self.expect("backup-overdue", OVER)
         eventually(lambda: [b["target"] for b in owner("GET", "os-server-backups")["backups"]] == ["offsite"], "pruned")

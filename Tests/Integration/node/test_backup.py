@@ -91,10 +91,10 @@ class ClusterBackupTests(BackupTestCase):
                 (node.data / "devices" / name).mkdir(parents=True)
             node.join(one.token(), *quick)
         self.fill_cloud(cloud_port)
-        ringfort("user", "add", "--data", one.data, "old:gone", "--key", "key")
+        ringfort("user", "create", "--data", one.data, "old:gone", "--key", "key")
         ringfort("backup", "create", self.backup, "--data", one.data)
-        ringfort("user", "remove", "--data", one.data, "old:gone")
-        ringfort("user", "add", "--data", two.data, "new:kept", "--key", "key")
+        ringfort("user", "delete", "--data", one.data, "old:gone")
+        ringfort("user", "create", "--data", two.data, "new:kept", "--key", "key")
         ringfort("rebalance", "status", "--data", one.data, "--watch", "--timeout", "2m", timeout=150)
         eventually(lambda: sign_in(two.port, "old:gone", "key").status == 401, "the removal has spread")
         one.kill()
@@ -141,10 +141,10 @@ class DiskTests(BackupTestCase):
         self.assertEqual(run("backup", "key", self.scratch / "a/key", *data).returncode, 1)
         ringfort("backup", "key", key, *data)
         self.assertNotIn("recovery-key-unsaved", notes())
-        ringfort("user", "add", "old:gone", "--key", "key", *data)
+        ringfort("user", "create", "old:gone", "--key", "key", *data)
         ringfort("backup", "create", self.backup, *data)
-        ringfort("user", "remove", "old:gone", *data)
-        ringfort("policy", "add", "later", *data)
+        ringfort("user", "delete", "old:gone", *data)
+        ringfort("policy", "create", "later", *data)
 
         lose_data_directory()
         self.assertIn("--recovery-key-file", run("up", *data, *disks).stderr)
@@ -177,7 +177,7 @@ class DiskTests(BackupTestCase):
         for node in nodes:
             self.addCleanup(node.kill)
         one.up("--admin-password", PASSWORD, "--replicas", 1, *disks[one])
-        ringfort("user", "add", "old:gone", "--key", "key", "--data", one.data)
+        ringfort("user", "create", "old:gone", "--key", "key", "--data", one.data)
         for node in (two, three):
             node.join(one.token(), *disks[node])
         two.stop()
@@ -188,7 +188,7 @@ class DiskTests(BackupTestCase):
         eventually(lambda: is_served(s3.create_bucket, Bucket="photos"), "the bucket's node is reached")
         secret = {"Bucket": "photos", "Key": "secret", "Body": b"dog", "ServerSideEncryption": "AES256"}
         eventually(lambda: is_served(s3.put_object, **secret), "the object's node is reached")
-        ringfort("user", "remove", "old:gone", "--data", two.data)
+        ringfort("user", "delete", "old:gone", "--data", two.data)
         ringfort("backup", "key", key, "--data", three.data)
 
         for node in nodes:
@@ -267,7 +267,7 @@ class SingleNodeBackupTests(BackupTestCase):
 
         old = new_secret()
         ringfort("backup", "key", key, *data)
-        ringfort("cloud", "backup", *data)
+        ringfort("cloud", "backup", "create", *data)
         store.stop()
         self.lose_data_directory(store)
         admin = start("interim", "--without-recovery-key", "--admin-password", "interim")
@@ -362,7 +362,7 @@ class SingleNodeBackupTests(BackupTestCase):
             self.assert_refused(message, bad, target)
             self.assertEqual({path.name for path in target.rglob("*")}, {".backup", "ringfort.lock"})
         self.assertFalse((self.scratch / "outside").exists())
-        ringfort("user", "add", "--data", target, "other:cluster")
+        ringfort("user", "create", "--data", target, "other:cluster")
         self.assert_refused("another cluster", self.backup, target, "--force")
         self.assert_refused("already has service data", self.backup, store.data)
         self.assert_refused("no PostgreSQL dump", self.backup, store.data, "--force", "--keep-database")

@@ -87,7 +87,7 @@ class OneNodeTests(unittest.TestCase):
 
     def test_all_goes_on_in_order_once_the_clock_is_corrected(self):
         def backup():
-            return ringfort_json("cloud", "backup", "--data", self.node.data)["name"]
+            return ringfort_json("cloud", "backup", "create", "--data", self.node.data)["name"]
 
         aging = Bucket(self.s3, "aging")
         aging.create_bucket()
@@ -105,7 +105,7 @@ class OneNodeTests(unittest.TestCase):
         self.assertEqual(aging.get_object(Key="o")["Body"].read(), b"today")
         self.assertAlmostEqual(aging.head_object(Key="other")["LastModified"].timestamp(), time.time(), delta=600)
         names.append(backup())
-        listed = [one["name"] for one in ringfort_json("cloud", "backups", "--data", self.node.data)["backups"]]
+        listed = [one["name"] for one in ringfort_json("cloud", "backup", "list", "--data", self.node.data)["backups"]]
         self.assertEqual([name for name in listed if name in names], names)
 
 

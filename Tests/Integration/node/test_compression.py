@@ -116,7 +116,7 @@ class CompressionTests(unittest.TestCase):
         self.assert_holds("encrypted", text(MIB))
         self.assertEqual(self.saved(), [0] * 3)
 
-        self.policy("add", "cold", "--erasure", "2+1", "--compression", "lz4")
+        self.policy("create", "cold", "--erasure", "2+1", "--compression", "lz4")
         self.assertRegex(self.policy("list"), r"cold +2\+1 +strong +lz4")
         self.client("PUT", "/cold", headers={"X-Storage-Policy": "cold"})
         cold, parts = Bucket(self.bucket.client, "cold"), [text(PART), text(1000)]

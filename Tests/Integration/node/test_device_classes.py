@@ -58,8 +58,10 @@ class ClassTests(unittest.TestCase):
         self.classify()
         self.assertEqual([self.holders(ring) for ring in ("account", "container", "object")], [SSDS, SSDS, SSDS | HDDS])
         self.assertEqual([one["Key"] for one in bucket.list_objects_v2()["Contents"]], ["old"])
-        self.command("policy", "add", "cold", "--class", "hdd")
-        self.refused("needs 6 devices of the class hdd", "policy", "add", "wide", "--class", "hdd", "--erasure", "4+2")
+        self.command("policy", "create", "cold", "--class", "hdd")
+        self.refused(
+            "needs 6 devices of the class hdd", "policy", "create", "wide", "--class", "hdd", "--erasure", "4+2"
+        )
         rings = {name: f"object-{policy['index']}" for name, policy in self.policies().items()}
         self.assertEqual((self.holders(rings["ssd"]), self.holders(rings["cold"])), (SSDS, HDDS))
 
@@ -73,7 +75,7 @@ class ClassTests(unittest.TestCase):
         eventually(lambda: hot.head_object(Key="o").get("StorageClass") == "COLD", "it has moved")
         eventually(lambda: self.objects(HDDS) >= before + 3, "the hard disks have it")
         self.assertEqual(hot.get_object(Key="o")["Body"].read(), body)
-        self.refused("uses cold", "policy", "remove", "cold")
+        self.refused("uses cold", "policy", "delete", "cold")
 
         # A lost SSD can be removed, and the hard disks stand in.
         self.command("device", "remove", "d1", "--force")
@@ -83,7 +85,7 @@ class ClassTests(unittest.TestCase):
         self.assertEqual(hot.get_object(Key="o")["Body"].read(), body)
 
     def test_what_names_a_removed_policy_fails_visibly(self):
-        self.command("policy", "add", "cold", "--class", "ANY")
+        self.command("policy", "create", "cold", "--class", "ANY")
         self.command("settings", "set", "s3.lifecycle-day", 1)
         bucket = Bucket(self.s3, "bucket")
         bucket.create_bucket()
@@ -95,27 +97,27 @@ class ClassTests(unittest.TestCase):
         for _ in range(2):
             with self.assertRaisesRegex(ClientError, "InvalidStorageClass"):
                 bucket.upload_part(Key="k", UploadId=upload, PartNumber=1, Body=b"part")
-            self.command("policy", "remove", "cold", check=False)
+            self.command("policy", "delete", "cold", check=False)
         self.assertEqual(list(self.policies()), ["Policy-0"])
         bucket.put_object(Key="o", Body=bytes(200_000))
         eventually(lambda: "COLD" in self.command("workers", "list").stdout, "the worker reports the transition")
 
     def test_an_empty_policy_can_be_removed(self):
-        self.command("policy", "add", "wide", "--erasure", "5+2", "--alias", "other")
-        self.command("policy", "add", "later")
+        self.command("policy", "create", "wide", "--erasure", "5+2", "--alias", "other")
+        self.command("policy", "create", "later")
         swift = self.store.client()
         for name in ("wide", "later"):
             self.assertEqual(swift("PUT", f"/{name}", headers={"X-Storage-Policy": name}).status, 201)
             self.assertEqual(swift("PUT", f"/{name}/o", bytes(100_000)).status, 201)
-        self.refused("first storage policy", "policy", "remove", "Policy-0")
-        self.refused("AUTH_admin/wide", "policy", "remove", "other")
+        self.refused("first storage policy", "policy", "delete", "Policy-0")
+        self.refused("AUTH_admin/wide", "policy", "delete", "other")
         self.refused("needs 7 devices", "device", "drain", "d7")
         # The replicators collect a deleted object's fragments. Nothing would once the policy is gone.
         self.command("rebalance", "pause")
         self.assertEqual([swift("DELETE", path).status for path in ("/wide/o", "/wide")], [204, 204])
-        self.refused("still has objects of wide", "policy", "remove", "wide")
+        self.refused("still has objects of wide", "policy", "delete", "wide")
         self.command("rebalance", "resume")
-        eventually(lambda: self.command("policy", "remove", "wide", check=False).returncode == 0, "it is removed")
+        eventually(lambda: self.command("policy", "delete", "wide", check=False).returncode == 0, "it is removed")
         self.assertEqual(list(self.policies()), ["Policy-0", "later"])
         self.assertEqual(swift("PUT", "/new", headers={"X-Storage-Policy": "wide"}).status, 400)
         with self.assertRaisesRegex(ClientError, "InvalidStorageClass"):
@@ -123,7 +125,7 @@ class ClassTests(unittest.TestCase):
         self.command("device", "drain", "d7")
         self.settle()
         self.command("device", "remove", "d7")
-        self.command("policy", "add", "wide")
+        self.command("policy", "create", "wide")
         self.store.stop()
         self.store.start()
         swift = self.store.client()

@@ -156,7 +156,7 @@ class DoctorTests(unittest.TestCase):
         store.start()
         s3 = s3_client(store.port, "admin:admin", "a long password")
         s3.create_bucket(Bucket="photos")
-        ringfort("user", "add", "--data", store.data, "photos:ann", "--key", "ann's key")
+        ringfort("user", "create", "--data", store.data, "photos:ann", "--key", "ann's key")
         store.stop()
         with contextlib.suppress(OSError), open(store.data / "filler", "wb", buffering=0) as filler:
             while True:
@@ -164,7 +164,7 @@ class DoctorTests(unittest.TestCase):
         store.start()
         s3.put_object(Bucket="photos", Key="cat", Body=b"cat")
         self.assertIn("system-disk-full", self.problems(store))
-        ringfort("user", "remove", "--data", store.data, "photos:ann")
+        ringfort("user", "delete", "--data", store.data, "photos:ann")
         (store.data / "filler").unlink()
 
         def signs_in():

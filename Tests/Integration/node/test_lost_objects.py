@@ -93,7 +93,7 @@ class LostObjectTests(unittest.TestCase):
 
     def test_too_few_fragments(self):
         self.start()
-        ringfort("policy", "add", "coded", "--erasure", "2+1", "--data", self.node.data)
+        ringfort("policy", "create", "coded", "--erasure", "2+1", "--data", self.node.data)
         eventually(lambda: self.client("PUT", "/e", headers={"X-Storage-Policy": "coded"}).status == 201, "the policy")
         for name, damaged in (("some", 2), ("all", 3)):
             with self.subTest(name):

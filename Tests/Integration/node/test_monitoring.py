@@ -171,7 +171,7 @@ class ProxiedStoreTests(unittest.TestCase):
         self.assertEqual(self.metrics()['ringfort_auth_failures_total{api="swift"}'], 2)
 
     def test_usage_by_account(self):
-        ringfort("user", "add", "--data", self.store.data, "usage:u", "--key", "key", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "usage:u", "--key", "key", "--role", ".admin")
         client = s3_client(self.store.port, "usage:u", "key")
         client.create_bucket(Bucket="usage")
         for size in (100, 23):

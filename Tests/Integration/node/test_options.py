@@ -132,8 +132,8 @@ class EnvironmentTests(unittest.TestCase):
         self.assertNotIn(SECRET, self.store.tail())
 
     def test_an_imported_key_pair_signs_requests(self):
-        self.assertEqual(self.command("user", "add", "photos:ann", "--role", ".ADMIN").returncode, 0)
-        add = ["key", "add", "photos:ann", "--access-key"]
+        self.assertEqual(self.command("user", "create", "photos:ann", "--role", ".ADMIN").returncode, 0)
+        add = ["key", "create", "photos:ann", "--access-key"]
         self.assertEqual(self.command(*add, "app@corp", "--secret-key-file", "-", stdin="old secret\n").returncode, 0)
         client = s3_client(self.port, "app@corp", "old secret")
         eventually(lambda: "app@corp" in self.command("key", "list", "photos:ann").stdout, "the key is listed")
@@ -144,7 +144,7 @@ class EnvironmentTests(unittest.TestCase):
             ("abc", "short", "8 to 256"),
         ]:
             self.assertIn(message, self.command(*add, key, "--secret-key", secret).stderr)
-        self.command("key", "remove", "photos:ann", "app@corp")
+        self.command("key", "delete", "photos:ann", "app@corp")
         with self.assertRaisesRegex(ClientError, "InvalidAccessKeyId"):
             client.list_buckets()
 
@@ -270,8 +270,8 @@ class StartTests(unittest.TestCase):
         private.mkdir(mode=0o700)
         (private / "secret").write_text("only root reads this")
         for command in [
-            ["user", "add", "photos:ann", "--key", "ann's key", "--role", ".admin"],
-            ["key", "add", "photos:ann", "--access-key", "app", "--secret-key-file", private / "secret"],
+            ["user", "create", "photos:ann", "--key", "ann's key", "--role", ".admin"],
+            ["key", "create", "photos:ann", "--access-key", "app", "--secret-key-file", private / "secret"],
             ["identity", "rotate-keys"],
             ["identity", "passwords", "--lock-after", 5],
             ["backup", "create", private / "backup.tar"],

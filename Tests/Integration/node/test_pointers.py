@@ -64,7 +64,7 @@ class PointerTests(unittest.TestCase):
         bucket.delete_bucket_lifecycle()
 
     def test_verify_finds_damage_behind_every_pointer(self):
-        self.command("policy", "add", "cold", "--erasure", "2+1")
+        self.command("policy", "create", "cold", "--erasure", "2+1")
         self.command("workers", "pause", "auditor")
         plain, versioned, targets = self.bucket("plain"), self.bucket("versioned"), self.bucket("targets")
         versioned.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
@@ -136,7 +136,7 @@ class PointerTests(unittest.TestCase):
     def test_a_map_that_lacks_a_policy_gives_errors_until_it_is_added_again(self):
         bucket, backup = self.bucket("files"), self.store.scratch / "backup.tar"
         self.command("backup", "create", backup)
-        self.command("policy", "add", "cold")
+        self.command("policy", "create", "cold")
         bucket.put_object(Key="moved", Body=BODY)
         self.move(bucket, "moved")
         self.multipart(bucket, "parts", StorageClass="COLD")
@@ -166,13 +166,13 @@ class PointerTests(unittest.TestCase):
         self.assertIn("unknown-policy", self.findings())
         self.assertLessEqual({"files/moved", "files/parts"}, set(self.problems("admin/files")))
 
-        self.command("policy", "add", "cold")
+        self.command("policy", "create", "cold")
         self.assertEqual([bucket.get_object(Key=key)["Body"].read() == BODY for key in ("moved", "parts")], [True] * 2)
         self.assertNotIn("unknown-policy", self.findings())
 
     def test_bucket_names_keep_no_policy_from_being_removed(self):
-        self.command("policy", "add", "first", "--default")
+        self.command("policy", "create", "first", "--default")
         self.bucket("files").delete_bucket()
-        self.command("policy", "add", "second", "--default")
-        self.command("policy", "remove", "first")
+        self.command("policy", "create", "second", "--default")
+        self.command("policy", "delete", "first")
         self.bucket("files")

@@ -90,7 +90,7 @@ class ThreeMachineTests(MachinesTestCase):
         self.assertIn("Database standbys: store-2, store-3", first.output("ringfort status"))
         self.assertEqual(len(self.openstack("hypervisor list -f value").splitlines()), 3)
         self.openstack("network create kept")
-        backup = json.loads(first.output("ringfort cloud backup --json"))["name"]
+        backup = json.loads(first.output("ringfort cloud backup create --json"))["name"]
 
         lost = self.primary()
         lost.cut_power()

@@ -24,7 +24,7 @@ LONG_PREFIX = "deep/" * 40
 
 def prepare(cloud):
     """Returns a key pair for the administrator's project."""
-    cloud.machines[0].ringfort("policy", "add", CODED_POLICY, "--erasure", "2+1")
+    cloud.machines[0].ringfort("policy", "create", CODED_POLICY, "--erasure", "2+1")
     encrypted = cloud("POST", "/volume/v3/types", {"volume_type": {"name": ENCRYPTED_TYPE}})["volume_type"]["id"]
     cloud("POST", f"/volume/v3/types/{encrypted}/encryption", {"encryption": {"provider": "luks"}})
     cloud("PUT", f"/volume/v3/os-quota-sets/{cloud.project}", {"quota_set": {"volumes": 100}})
@@ -154,7 +154,7 @@ class Sample:
         iam.put_role_policy(RoleName=self.name, PolicyName="read", PolicyDocument=reading)
         made = self.aws("sts", *pair).assume_role(RoleArn=role, RoleSessionName="sample")["Credentials"]
         self.readers = pair, (made["AccessKeyId"], made["SecretAccessKey"], made["SessionToken"])
-        self.machine.ringfort("user", "add", f"{self.name}:ann", "--key", "anns-long-key", "--role", ".admin")
+        self.machine.ringfort("user", "create", f"{self.name}:ann", "--key", "anns-long-key", "--role", ".admin")
         sign_in = {"X-Auth-User": f"{self.name}:ann", "X-Auth-Key": "anns-long-key"}
 
         def swift_token():

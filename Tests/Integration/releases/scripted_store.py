@@ -160,7 +160,7 @@ class ScriptedStore(Store):
     def prepare(self):
         self.start()
         for user, role in USERS.values():
-            self.command("user", "add", user, "--key", KEY, *(["--role", role] if role else []))
+            self.command("user", "create", user, "--key", KEY, *(["--role", role] if role else []))
         self.command("settings", "set", "sync.realms", f"us key={KEY} here=http://127.0.0.1:{self.port}/v1/")
         # A new process has read all of that.
         self.stop()

@@ -65,7 +65,7 @@ class ArchitectureTests(unittest.TestCase):
         self.move_to(BINARY)
         del self.store.arguments[-2:]
         for name, options in POLICIES.items():
-            ringfort("policy", "add", name, *options, "--data", self.store.data)
+            ringfort("policy", "create", name, *options, "--data", self.store.data)
             self.assertEqual(self.store.client()("PUT", f"/{name}", headers={"X-Storage-Policy": name}).status, 201)
         self.write("x86")
 

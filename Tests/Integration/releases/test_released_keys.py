@@ -140,7 +140,7 @@ class ReleasedKeysTests(unittest.TestCase):
         self.assertEqual({cloud.keys().get(key) for key in needed}, {"enabled"})
         self.assert_restores(IDS["orphan"], BEFORE_SNAPSHOT)
         self.assert_disk_restores("backup", "restore", "local")
-        self.assert_disk_restores("snapshot", "rollback", "local")
+        self.assert_disk_restores("snapshot", "restore", "local")
 
         self.api.delete("backup", IDS["orphan"])
         for kind in "snapshot", "backup":

@@ -49,7 +49,7 @@ class ReleasedProtectionTests(unittest.TestCase):
     def test_the_server_rolls_back_and_its_window_goes_on(self):
         volume = self.shown["volume"]["volume"]["id"]
         self.assertEqual(self.contents(volume), released.AFTER)
-        self.command("server", "snapshot", "rollback", "web", "first")
+        self.command("server", "snapshot", "restore", "web", "first")
         self.assertEqual(self.contents(volume), released.BEFORE)
         self.assertEqual(self.command("server", "rewind", "web")["seconds"], 3600)
 
@@ -90,7 +90,7 @@ class ReleasedProtectionTests(unittest.TestCase):
         )
 
     def test_the_backup_of_the_cloud_can_be_restored(self):
-        backups = self.command("cloud", "backups")["backups"]
+        backups = self.command("cloud", "backup", "list")["backups"]
         (name,) = [one["name"] for one in backups if one["name"].endswith("manual")]
         self.assertIn("resources", self.command("cloud", "restore", name, "--dry-run"))
 

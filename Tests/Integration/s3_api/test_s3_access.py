@@ -84,7 +84,7 @@ class AccessListTests(S3TestCase):
         self.assertEqual(self.bucket.get_bucket_acl()["Grants"], [])
 
     def test_what_an_account_may_do_is_not_for_all_of_its_users(self):
-        ringfort("user", "add", "--data", self.store.data, "admin:reader", "--key", "k")
+        ringfort("user", "create", "--data", self.store.data, "admin:reader", "--key", "k")
         reader = Bucket(connect(self.store, "admin:reader", "k"), self.name)
         self.addCleanup(reader.client.close)
         self.put("plain")
@@ -135,16 +135,16 @@ class AccessListTests(S3TestCase):
 class AccessKeyTests(S3TestCase):
     def test_pairs_of_a_user(self):
         own = ["--data", self.store.data, "admin:admin"]
-        pair = ringfort_json("key", "add", *own)
+        pair = ringfort_json("key", "create", *own)
         client = connect(self.store, pair["access_key"], pair["secret_key"])
         self.addCleanup(client.close)
         client.put_object(Bucket=self.name, Key="o", Body=b"x")
         self.assertEqual(self.get("o"), b"x")
         self.assertEqual([row["access_key"] for row in ringfort_json("key", "list", *own)], [pair["access_key"]])
-        ringfort("key", "remove", *own, pair["access_key"])
+        ringfort("key", "delete", *own, pair["access_key"])
         self.assertRefused("InvalidAccessKeyId", client.get_object, Bucket=self.name, Key="o")
         self.assertEqual(ringfort("key", "list", *own).stdout, "")
-        self.assertEqual(ringfort("key", "remove", *own, pair["access_key"], check=False).returncode, 1)
+        self.assertEqual(ringfort("key", "delete", *own, pair["access_key"], check=False).returncode, 1)
 
 
 class SignedURLTests(S3TestCase):

@@ -29,7 +29,7 @@ class StorageClassTests(S3TestCase):
     def setUpClass(cls):
         super().setUpClass()
         # With two replicas, where all else has three: the disks tell where the bytes are.
-        ringfort("policy", "add", "frozen", "--replicas", 2, "--alias", "standard-ia", "--data", cls.store.data)
+        ringfort("policy", "create", "frozen", "--replicas", 2, "--alias", "standard-ia", "--data", cls.store.data)
 
     def copies(self, body):
         """How many files of the devices have the end of a body."""
@@ -66,7 +66,7 @@ class StorageClassTests(S3TestCase):
         self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="GLACIER")
 
     def test_a_deprecated_policy_takes_nothing_new(self):
-        ringfort("policy", "add", "former", "--data", self.store.data)
+        ringfort("policy", "create", "former", "--data", self.store.data)
         self.put("o", StorageClass="FORMER")
         ringfort("policy", "set", "former", "--deprecated", "--data", self.store.data)
         self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="FORMER")
@@ -138,8 +138,8 @@ class StorageClassTests(S3TestCase):
 
     def test_a_transfer_takes_every_kind_of_object(self):
         node = ("--data", self.store.data)
-        ringfort("policy", "add", "coded", "--erasure", "2+1", *node)
-        ringfort("user", "add", "giver:ann", "--key", "k", "--role", ".admin", *node)
+        ringfort("policy", "create", "coded", "--erasure", "2+1", *node)
+        ringfort("user", "create", "giver:ann", "--key", "k", "--role", ".admin", *node)
         giver = connect(self.store, "giver:ann", "k", retries={"total_max_attempts": 1})
         self.addCleanup(giver.close)
         old, new = Bucket(giver, "given"), Bucket(self.connect_other(), "given")

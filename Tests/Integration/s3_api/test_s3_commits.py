@@ -61,7 +61,7 @@ class CommitTests(unittest.TestCase):
         return [(row["Key"], row["VersionId"]) for row in self.bucket.list_object_versions().get("Versions", [])]
 
     def move_everything(self):
-        ringfort("policy", "add", "cold", "--data", self.store.data)
+        ringfort("policy", "create", "cold", "--data", self.store.data)
         rule = {"Status": "Enabled", "Filter": {}, "Transitions": [{"Date": LONG_AGO, "StorageClass": "COLD"}]}
         self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
         eventually(
@@ -88,7 +88,7 @@ class CommitTests(unittest.TestCase):
         self.bucket.delete_bucket()
 
     def test_an_upload_does_not_outlive_its_bucket(self):
-        ringfort("policy", "add", "other", "--data", self.store.data)
+        ringfort("policy", "create", "other", "--data", self.store.data)
         uploads = [self.begin(key, b"late") for key in ("deleted", "recreated")]
         self.bucket.delete_bucket()
         uploads[0].send(b"late")

@@ -139,7 +139,7 @@ class InventoryTests(S3TestCase):
             found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]
             return [finding for finding in found if finding["check"] == "rule-denied"]
 
-        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
         owner, self.bucket = self.bucket, Bucket(connect(self.store, "admin:bob", "k"), self.name)
         self.addCleanup(self.bucket.client.close)
         for key in ("kept", "old"):

@@ -156,7 +156,7 @@ class LifecycleTests(unittest.TestCase):
 
     def test_objects_move_to_another_policy(self):
         self.start(-300)
-        ringfort("policy", "add", "frozen", "--replicas", 2, "--alias", "standard-ia", "--data", self.store.data)
+        ringfort("policy", "create", "frozen", "--replicas", 2, "--alias", "standard-ia", "--data", self.store.data)
         bucket = Bucket(self.s3, "moving")
         bucket.create_bucket()
         bodies = {"small": b"x" * 1000, "big": os.urandom(3 << 20), "stays": b"here"}
@@ -226,7 +226,7 @@ class LifecycleTests(unittest.TestCase):
 
     def test_versions_move_too(self):
         self.start(0)
-        ringfort("policy", "add", "frozen", "--replicas", 2, "--data", self.store.data)
+        ringfort("policy", "create", "frozen", "--replicas", 2, "--data", self.store.data)
         bucket = Bucket(self.s3, "moving")
         bucket.create_bucket()
         bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
@@ -248,7 +248,7 @@ class LifecycleTests(unittest.TestCase):
 
     def test_what_has_moved_is_archived_and_restored(self):
         self.start(0)
-        ringfort("policy", "add", "frozen", "--replicas", 2, "--data", self.store.data)
+        ringfort("policy", "create", "frozen", "--replicas", 2, "--data", self.store.data)
         client, bucket = self.store.client(), Bucket(self.s3, "moving")
         client("PUT", "/archive")
         client("PUT", "/moving", headers={"X-Versions-Location": "archive"})

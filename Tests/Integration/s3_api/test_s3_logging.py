@@ -125,7 +125,7 @@ class LoggingTests(S3TestCase):
         self.assertRefused("AccessDenied", self.log, prefix="no/")
         plain = {"StringNotEquals": {"s3:x-amz-server-side-encryption": "AES256"}}
         deny(self.logs, "*", "s3:PutObject", "*", Condition=plain)
-        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
         bob = connect(self.store, "admin:bob", "k")
         self.addCleanup(bob.close)
         deny(self.bucket, {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}, "s3:ListBucket", "*")

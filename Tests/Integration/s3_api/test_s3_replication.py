@@ -125,7 +125,7 @@ class ReplicationTests(S3TestCase):
             self.addCleanup(bucket.delete_bucket_policy)
             bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
 
-        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
         as_bob = connect(self.store, "admin:bob", "k")
         self.addCleanup(as_bob.close)
         self.replicate()

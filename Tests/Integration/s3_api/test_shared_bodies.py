@@ -25,7 +25,7 @@ class SharedBodyTests(unittest.TestCase):
         store.start()
         del store.arguments[-2:]
         if self.policy:
-            self.command("policy", "add", "other", "--default", *self.policy)
+            self.command("policy", "create", "other", "--default", *self.policy)
         self.s3 = connect(store)
         self.addCleanup(self.s3.close)
         self.bucket, self.other = Bucket(self.s3, "bucket"), Bucket(self.s3, "other")

@@ -329,7 +329,7 @@ class ModelTests(ComputeTestCase):
         secret.write_text(self.site.secret)
         bucket = ("--s3", f"http://127.0.0.1:{self.site.port}", "--bucket", "backups", "--user", self.site.access_key)
         shared = ("--no-cloud-backups", "--key-file", self.store.scratch / "key", "--data", self.store.data)
-        ringfort("volume", "backup-target", "add", "bucket", *bucket, "--secret-file", secret, *shared)
+        ringfort("volume", "backup-target", "add", "bucket", *bucket, "--secret-key-file", secret, *shared)
         ringfort("volume", "backup-target", "add", "folder", "--folder", self.folder, *shared)
 
     def begin(self):

@@ -62,17 +62,17 @@ class ProtectionTests(ComputeTestCase):
         other = self.admin.public_image(b"other" * 1024)
         self.admin.do(server, "rebuild", imageRef=other)
 
-        present = self.command("server", "snapshot", "rollback", server, "first")["snapshot"]["name"]
+        present = self.command("server", "snapshot", "restore", server, "first")["snapshot"]["name"]
         self.assertEqual(self.admin.settle(server)["image"]["id"], self.image)
         self.assert_holds(volume, OLD)
         self.assert_holds(self.admin.local_disks(server)[0]["id"], b"boot")
-        self.command("server", "snapshot", "rollback", server, present)
+        self.command("server", "snapshot", "restore", server, present)
         self.assertEqual(self.admin.settle(server)["image"]["id"], other)
         self.assert_holds(volume, NEW)
 
         self.detach(server, volume)
         self.admin("DELETE", f"/volume/v3/volumes/{volume}")
-        rollback = ("server", "snapshot", "rollback", server, "first")
+        rollback = ("server", "snapshot", "restore", server, "first")
         self.fails("no longer has the disk that was /dev/vdb", *rollback)
         self.fails("The disks are: /dev/vda, /dev/vdb", *rollback, "--disk", "vdx")
         self.command(*rollback, "--disk", "vda")
@@ -118,7 +118,7 @@ class ProtectionTests(ComputeTestCase):
         bucket("PUT", "/backups")
         secret.write_text(remote.credentials()["ST_KEY"])
         add = ("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{remote.port}")
-        add += ("--bucket", "backups", "--user", "admin:admin", "--secret-file", secret, "--no-cloud-backups")
+        add += ("--bucket", "backups", "--user", "admin:admin", "--secret-key-file", secret, "--no-cloud-backups")
 
         def stored():
             return {row["name"]: row["bytes"] for row in json.loads(bucket("GET", "/backups?format=json").body)}
@@ -197,7 +197,7 @@ class ProtectionTests(ComputeTestCase):
         server = self.admin.boot(self.image, name="tagged", tags=["nightly"])
         self.addCleanup(self.admin.remove, server)
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        add = ("schedule", "add", "nightly", "--snapshot", "--tag", "nightly", "--at", at)
+        add = ("schedule", "create", "nightly", "--snapshot", "--tag", "nightly", "--at", at)
         self.fails("Give at least one", *add)
         add += ("--keep-last", 1)
         for says, *more in (
@@ -216,7 +216,7 @@ class ProtectionTests(ComputeTestCase):
         self.assertIn("vm_state rescued", page.table("server-schedule-runs").text)
         self.admin.do(server, "unrescue")
         self.assertEqual(self.command("schedule", "run", "nightly")["status"], "active")
-        self.command("schedule", "remove", "nightly")
+        self.command("schedule", "delete", "nightly")
         self.assertEqual(len(self.command("server", "snapshot", "list", "tagged")), 1)
 
     def test_a_schedule_for_all_servers_is_paused_and_edited(self):
@@ -237,11 +237,11 @@ class ProtectionTests(ComputeTestCase):
         self.refused(403, "PUT", path, {"schedule": {"keep": {"last": 1000}}}, says="quota")
         self.assertEqual(self.admin.new_user().send("PUT", path, {"schedule": {"paused": False}}).status, 404)
 
-        first = self.command("schedule", "add", "old", "--snapshot", "--tag", "a", "--at", at, "--keep-last", 1)
-        self.addCleanup(self.command, "schedule", "remove", first["id"])
+        first = self.command("schedule", "create", "old", "--snapshot", "--tag", "a", "--at", at, "--keep-last", 1)
+        self.addCleanup(self.command, "schedule", "delete", first["id"])
         self.assertEqual(self.command("schedule", "pause", "old")["status"], "paused")
-        self.command("schedule", "edit", "old", "--rename", "new", "--all-servers", "--keep-daily", 1)
-        self.fails("is for servers", "schedule", "edit", "new", "--all-volumes")
+        self.command("schedule", "set", "old", "--rename", "new", "--all-servers", "--keep-daily", 1)
+        self.fails("is for servers", "schedule", "set", "new", "--all-volumes")
         changed = {"name": "new", "all": True, "tag": None, "keep": {"last": 1, "daily": 1}}
         self.assertEqual(self.command("schedule", "resume", "new"), {**first, **changed})
 
@@ -257,9 +257,9 @@ class ProtectionTests(ComputeTestCase):
         add = ("volume", "backup-target", "add", "offsite", "--no-encrypt", "--data", cloud.data)
         place = ("--s3", f"http://127.0.0.1:{remote.port}", "--bucket", "backups")
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        self.command("schedule", "add", "s", "--backup", "--all-volumes", "--at", at, "--keep-last", 3, cloud=cloud)
+        self.command("schedule", "create", "s", "--backup", "--all-volumes", "--at", at, "--keep-last", 3, cloud=cloud)
         later = api.new_volume()
-        for options in ((*place, "--user", "admin:admin", "--secret-file", secret, "--default"), ["--no-default"]):
+        for options in ((*place, "--user", "admin:admin", "--secret-key-file", secret, "--default"), ["--no-default"]):
             ringfort(*add, *options)
             self.command("schedule", "run", "s", cloud=cloud)
         backups = api("GET", "/volume/v3/backups/detail")["backups"]

@@ -80,7 +80,7 @@ class SwiftPolicyTestCase(S3TestCase):
         return json.loads(self.client(method, path, body, {"Accept": "application/json"}).body)["Errors"]
 
     def user(self, name: str, role: str = ".admin") -> Client:
-        self.addCleanup(ringfort, "user", "remove", "--data", self.store.data, name)
+        self.addCleanup(ringfort, "user", "delete", "--data", self.store.data, name)
         return add_user(self, self.store.data, self.store.port, name, role)
 
     def restrict(self, name: str, action: str | list[str], resource: str) -> Client:

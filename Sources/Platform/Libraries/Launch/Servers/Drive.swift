@@ -27,9 +27,7 @@ struct Drive: StoredValue, CustomStringConvertible {
     }
 
     func isCalled(_ wanted: String) -> Bool {
-        // Earlier releases showed `vd` on every bus.
-        let devices = device.map { [$0, $0.hasPrefix("/dev/sd") ? "/dev/vd\($0.dropFirst(7))" : $0] } ?? []
-        return [id.text, name, imageID].contains(wanted) || devices.contains { $0 == wanted || $0 == "/dev/\(wanted)" }
+        [id.text, name, imageID, device].contains(wanted) || device == "/dev/\(wanted)"
     }
 }
 
