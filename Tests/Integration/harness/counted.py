@@ -11,6 +11,7 @@ ALLOWED_SKIPS = (
     # The test is for another build, database or release.
     "the release build records no responses",
     "only the development build can fail a part",
+    "only the development build has this program",
     "it replaces the files of SQLite",
     "RINGFORT_PREVIOUS names no earlier",
     # The kernel lacks something that no package provides.

@@ -42,7 +42,7 @@ def first_example(page):
 
 def install_command():
     """The README's command that installs the packages, without their files."""
-    return re.search(r"^(apt .*?) \./ringfort_", first_example("README.md")[1], re.M)[1]
+    return re.search(r"^(apt .*?) \./ringfort_", text("README.md"), re.M)[1]
 
 
 def names_its_machine(block):

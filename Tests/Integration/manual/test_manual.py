@@ -24,7 +24,7 @@ from manual import test_operations
 PAGES = ["README.md", *(str(page.relative_to(ROOT)) for page in manual.book())]
 # Pages whose first example no test takes from the page, and why.
 NOT_RUN = {
-    "README.md": "It needs systemd. test_systemd.py runs the same commands in containers.",
+    "README.md": "It builds the program. Tests/Checkout runs the same commands in a fresh Debian root.",
     "install.md": "It needs systemd. test_systemd.py runs the same commands in containers.",
     "three-machines.md": "It needs three machines. test_systemd_machines.py runs the same commands in containers.",
     "control-nodes.md": "It needs three nodes. test_control_nodes.py runs the same commands.",
