@@ -359,90 +359,38 @@ let package = Package(
             ["Access", "ClusterMap", "Daemon", "JSON", "LocalNode", "Ring", "SQL", "Tar"]),
         target("Bench", "Operator/Bench", ["Daemon", "HTTPClient", "JSON", "LocalNode", "S3Protocol"]),
         target(
+            "ClusterDisks", "Platform/Libraries/ClusterDisks",
+            ["Proxy", "Ring", "StorageWire", "VirtualDisk", nioCore]),
+        target(
             "VolumeExport", "Platform/Host/VolumeExport",
             [
                 "CKernel", "ClusterDisks", "ComputeHost", "Daemon", "Encoding", "JSON", "LocalNode", "NBD",
                 "PlatformKit", "StorageWire", "StoreClient", "VirtualDisk", logging, nioCore,
             ]),
-        target(
-            "ClusterDisks", "Platform/Libraries/ClusterDisks",
-            ["Proxy", "Ring", "StorageWire", "VirtualDisk", nioCore]),
-        target(
-            "NodeCommands", "Commands/Node",
-            [
-                "Access", "AuditLog", "ClusterCommands", "ClusterMap", "CommandKit", "Daemon", "HTTPClient",
-                "HTTPServer", "JSON", "Membership", "Node", "Proxy", "Ring", "S3Protocol", "Setup", "Storage",
-                "StorageWire", arguments, logging, nioCore, nioPosix,
-            ]),
+
+        // Floors 5 and 6. These also import what their dependencies depend on.
+        target("Node", "Node", ["AuditLog", "CCrashReport", "Identities", "ProxyRouter", nioHelpers]),
+        target("CommandKit", "Commands/Kit", ["LocalNode", "Login", "Setup", "Throttling", arguments]),
+        target("CloudCommands", "Platform/Commands", ["CommandKit", "Launch"]),
+        target("ObjectCommands", "Commands/Objects", ["CommandKit", "ObjectClient"]),
+        target("ClusterCommands", "Commands/Cluster", ["Alerts", "Bench", "CommandKit", "Identities", "NodeBackup"]),
+        target("NodeCommands", "Commands/Node", ["ClusterCommands", "Node"]),
         target(
             "CloudRuntime", "Platform/Runtime",
             [
-                "AMQP", "Access", "Addressing", "AuditLog", "CloudBackups", "CloudCommands", "ClusterCommands",
-                "ClusterDisks", "ClusterMap", "CommandKit", "ControlNode", "Daemon", "Dashboard", "Diagnostics",
-                "Encoding", "Faults", "HTTPClient", "HTTPServer", "Identities", "Identity", "JSON", "KeyManager",
-                "LocalNode", "Membership", "Messaging", "Monitoring", "Node", "NodeCommands", "OpenAPI", "PlatformKit",
-                "Proxy", "ProxyRouter", "Ring", "SQL", "ServiceAPI", "StorageWire", "TextFiles", "Throttling",
-                "VirtualDisk", arguments, logging, nioCore, nioPosix,
+                "CloudBackups", "CloudCommands", "ClusterDisks", "ControlNode", "Dashboard", "Identity", "KeyManager",
+                "Messaging", "NodeCommands", "OpenAPI",
             ]),
         target(
             "ServiceAssemblies", "Platform/Assemblies",
             [
-                "AMQP", "Access", "Addressing", "AuditLog", "BlockStorage", "CloudBackups", "CloudCommands",
-                "CloudRuntime", "ClusterDisks", "ClusterMap", "Compute", "ComputeHost", "ControlNode", "Daemon",
-                "Databases", "Diagnostics", "HAProxy", "HTTPClient", "HTTPServer", "HostAgent", "HostNetwork",
-                "Hypervisor", "Identity", "Images", "JSON", "Launch", "LocalNode", "Membership", "Messaging",
-                "Metering", "NetworkAgent", "Networking", "Node", "NodeCommands", "Orchestration", "Placement",
-                "PlatformKit", "Proxy", "Ring", "SQL", "ServiceAPI", "Setup", "StorageWire", "StoreClient", "TextFiles",
-                "VirtualDisk", "VolumeBackups", "VolumeExport", arguments, logging, nioCore,
+                "BlockStorage", "CloudRuntime", "Compute", "Databases", "HostAgent", "Images", "Metering",
+                "NetworkAgent", "Networking", "Orchestration", "Placement", "VolumeExport",
             ]),
-        target(
-            "CloudRecovery", "Platform/Recovery",
-            [
-                "Access", "Alerts", "AuditLog", "BlockStorage", "CloudBackups", "CloudCommands", "CloudRuntime",
-                "ClusterDisks", "ClusterMap", "ControlNode", "Cryptography", "Daemon", "Diagnostics", "Encoding",
-                "Identities", "Identity", "Images", "JSON", "Launch", "LocalNode", "Login", "ObjectClient",
-                "PlatformKit", "Proxy", "Ring", "S3Protocol", "SQL", "ServiceAssemblies", "StoreClient", "VirtualDisk",
-                "VolumeBackups", arguments, logging, nioCore,
-            ]),
-        target(
-            "Program", "Main/Program",
-            [
-                "Access", "Alerts", "AuditLog", "CloudCommands", "CloudRuntime", "ClusterCommands", "ClusterMap",
-                "CommandKit", "Daemon", "Diagnostics", "HTTPClient", "HTTPServer", "Membership", "Node", "NodeCommands",
-                "ObjectCommands", "PlatformKit", "Proxy", "ProxyRouter", "Ring", "Storage", "StorageWire", arguments,
-                logging, nioCore, nioPosix,
-            ]),
+        target("CloudRecovery", "Platform/Recovery", ["ObjectClient", "ServiceAssemblies"]),
+        target("Program", "Main/Program", ["CloudRuntime", "ObjectCommands"]),
 
-        // Floor 5
-        target(
-            "Node", "Node",
-            [
-                "AMQP", "Access", "Addressing", "AuditLog", "CCrashReport", "CKernel", "ClusterMap", "Daemon",
-                "DeviceLog", "Diagnostics", "Faults", "HTTPServer", "Identities", "JSON", "LocalNode", "Membership",
-                "Monitoring", "ObjectServer", "Proxy", "ProxyRouter", "RemoteCalls", "Ring", "Setup", "Storage",
-                "StorageWire", "Throttling", logging, nioCore, nioHelpers, nioPosix,
-            ]),
-        target(
-            "CommandKit", "Commands/Kit",
-            [
-                "Access", "ClusterMap", "Daemon", "Faults", "JSON", "LocalNode", "Login", "Ring", "S3Protocol", "Setup",
-                "StorageWire", "Throttling", arguments,
-            ]),
-        target(
-            "CloudCommands", "Platform/Commands",
-            ["CommandKit", "Daemon", "JSON", "Launch", "PlatformKit", "ServiceAPI", arguments]),
-        target(
-            "ObjectCommands", "Commands/Objects", ["CommandKit", "Daemon", "JSON", "Login", "ObjectClient", arguments]),
-        target(
-            "ClusterCommands", "Commands/Cluster",
-            [
-                "Access", "Alerts", "AuditLog", "Bench", "ClusterMap", "CommandKit", "Daemon", "Dates", "Diagnostics",
-                "ErasureCoding", "Faults", "HTTPClient", "Identities", "JSON", "LocalNode", "Login", "Membership",
-                "Monitoring", "NodeBackup", "Proxy", "RemoteCalls", "Ring", "S3Protocol", "Storage", "StorageWire",
-                "StoreClient", "Throttling", arguments, logging, nioCore,
-            ]),
-
-        // Floor 6
+        // The programs
         program("Main", "Main/Complete", ["CloudRecovery", "CloudRuntime", "Program", "ServiceAssemblies"]),
         program("StoreMain", "Main/StoreOnly", ["CloudRuntime", "Program"]),
 
@@ -574,16 +522,7 @@ let package = Package(
         tests(
             "AuditLogTests",
             ["Access", "AuditLog", "Daemon", "Identities", "JSON", "LocalNode", "PlatformKit", logging]),
-        tests(
-            "NodeTests",
-            [
-                "Access", "AuditLog", "BlockStorage", "CloudBackups", "CloudRecovery", "CloudRuntime", "ClusterMap",
-                "Compute", "ContainerServer", "Cryptography", "Daemon", "Databases", "DeviceLog", "Diagnostics",
-                "DiskImages", "Identity", "Images", "JSON", "KeyManager", "LocalNode", "Membership", "Metering",
-                "Networking", "Node", "ObjectServer", "Orchestration", "Placement", "PlatformKit", "Proxy", "Ring",
-                "SQL", "ServiceAPI", "ServiceAssemblies", "Setup", "Storage", "StorageWire", "TestDatabases",
-                "TestWorld", "VirtualDisk", "VolumeBackups", logging, nioCore, nioPosix,
-            ]),
+        tests("NodeTests", ["CloudRecovery", "TestDatabases", "TestWorld", "TestRun"]),
         tests("SetupTests", ["Setup"]),
         tests(
             "CommandTests",
