@@ -176,6 +176,12 @@ class AnyEndpoint:
         shown = self.json("bucket", "set", name, "--lifecycle", "none", "--policy", "none")
         self.assertEqual(shown, {"name": name, "versioning": "on", "public": False, "lock": {}})
 
+    def test_a_file_of_rules_is_refused_with_the_cause(self):
+        self.write({"broken": b'{\n  "Rules": [,]\n}', "latin": '{"Rules": [{"ID": "é"}]}'.encode("latin-1")})
+        for option in ("--lifecycle", "--policy"):
+            self.refused("line 2, column 13", "bucket", "set", self.name, option, "broken", status=64)
+            self.refused("latin is not text in UTF-8", "bucket", "set", self.name, option, "latin", status=64)
+
     def test_sources_that_only_seem_to_be_empty_or_not(self):
         self.refused("content but no size", "cp", "/proc/version", f"{self.url}/version")
         self.put({"e/sub/": b""})

@@ -1,3 +1,4 @@
+import Encoding
 import HTTPClient
 package import JSON
 import LocalNode
@@ -36,7 +37,9 @@ package struct BucketConfiguration {
         guard let text = try TextFile.read(path, limit: maxFileBytes) else {
             throw CommandError("there is no such file")
         }
-        return try JSONValue(parsing: Array(text.utf8))
+        do { return try JSONValue(parsing: text.utf8) } catch {
+            throw CommandError("\(SavedText.position(of: error.offset, in: Array(text.utf8))): \(error.reason)")
+        }
     }
 
     /// Runs `read`, unless the endpoint lacks that setting or these keys may not see it.
