@@ -1,5 +1,6 @@
 import ClusterMap
 import Daemon
+import Encoding
 import JSON
 import NIOCore
 import Ring
@@ -65,8 +66,8 @@ struct RingFileStatus {
     }
 
     var table: [String] {
-        ["PROCESS".padded(32) + " VERSION"]
-            + processes.map { $0.padded(32) + " " + ($1?.known.description ?? "unreachable") }
+        let rows = processes.map { [$0, $1?.known.description ?? "unreachable"] }
+        return TextTable(rows: [["PROCESS", "VERSION"]] + rows).lines
     }
 
     var summary: String {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Encoding
 import NIOCore
 package import Ring
 package import StorageWire
@@ -117,19 +118,19 @@ struct WorkersCommand: ParsableCommand {
             let value = JSONValue(fields: ["workers": workers])
             return print(value.text)
         }
-        print("WORKER            STATE    DONE                  RATE          PACE          LEFT     ERRORS  DOING")
+        var table = TextTable("WORKER", "STATE", "DONE", "RATE", "PACE", "LEFT", "ERRORS", "DOING")
         for (node, workers) in found {
-            if let node { print("\(node):") }
+            if let node { table.add("\(node):") }
             for worker in workers {
                 let total = worker.total.map { " of \(worker.amount($0))" } ?? ""
-                print(
-                    worker.name.padded(17), worker.state.padded(8), (worker.amount(worker.done) + total).padded(21),
-                    "\(worker.amount(worker.rate))/s".padded(13),
-                    (worker.pace == 0 ? "no limit" : "\(worker.amount(worker.pace))/s").padded(13),
-                    (worker.secondsLeft.map(Terminal.duration) ?? "-").padded(8), "\(worker.errors)".padded(7),
+                table.add(
+                    worker.name, worker.state, worker.amount(worker.done) + total, "\(worker.amount(worker.rate))/s",
+                    worker.pace == 0 ? "no limit" : "\(worker.amount(worker.pace))/s",
+                    worker.secondsLeft.map(Terminal.duration) ?? "-", "\(worker.errors)",
                     worker.errors > 0 && worker.activity.isEmpty ? worker.lastError : worker.activity)
             }
         }
+        print(table)
     }
 
     struct List: ParsableCommand {

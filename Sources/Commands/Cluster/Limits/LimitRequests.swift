@@ -1,4 +1,5 @@
 import ClusterMap
+import Encoding
 import Faults
 import JSON
 import Proxy
@@ -23,13 +24,14 @@ struct ListLimits: AdminRequest {
             ]
         }
         var report = AdminReport(JSONValue(fields: ["limits": limits]))
-        report.add(rows.isEmpty ? "No limits." : "KIND     REQUESTS/S  BYTES/S     NAME")
+        var table = TextTable("KIND", "REQUESTS/S", "BYTES/S", "NAME")
         for (kind, name, limit) in rows {
             let requests = limit.requests.map { "\($0)" } ?? "-"
             let bytes = limit.bytes.map { Terminal.size(Int64($0)) } ?? "-"
             let printable = String(decoding: name.map { $0 < 32 ? UInt8(ascii: "?") : $0 }, as: UTF8.self)
-            report.add(kind.padded(9) + requests.padded(12) + bytes.padded(12) + printable)
+            table.add(kind, requests, bytes, printable)
         }
+        report.add(rows.isEmpty ? "No limits." : table.description)
         return report
     }
 }
