@@ -22,6 +22,8 @@ def policy(*statements):
 
 
 class IAMTestCase(S3TestCase):
+    uses_admin_account = True
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

@@ -18,6 +18,8 @@ SECRET = "a/secret+key"
 
 @unittest.skipUnless(minio.CLIENT, "needs mc")
 class AdminTests(IAMTestCase):
+    uses_admin_account = True
+
     def setUp(self):
         super().setUp()
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -10,21 +10,19 @@ import subprocess
 import urllib.parse
 import uuid
 
-from harness.cloud import CloudTestCase
+from harness.cloud import ProjectTestCase
 from harness.ringfort import ringfort
-from harness.volume_api import MIB, VolumeAPI
+from harness.volume_api import MIB
 from harness.waiting import eventually
 
 FIRST, SECOND = (random.Random(seed).randbytes(2 * MIB) for seed in (1, 2))
 
 
-class VolumeTestCase(CloudTestCase):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.api = VolumeAPI(cls.store, cls.store.cloud_port)
+class VolumeTestCase(ProjectTestCase):
+    def setUp(self):
+        super().setUp()
         limits = dict.fromkeys(("volumes", "snapshots", "backups"), -1)
-        cls.api("PUT", f"os-quota-sets/{cls.api.project}", {"quota_set": limits})
+        self.api("PUT", f"os-quota-sets/{self.api.project}", {"quota_set": limits})
 
     def filled(self, contents=FIRST, **fields):
         volume = self.api.make("volume", size=1, **fields)
@@ -78,8 +76,8 @@ class ClientTests(VolumeTestCase):
         connection = self.api.act(volume["id"], "os-initialize_connection", connector={"host": "here"})
         self.assertEqual(connection["connection_info"]["data"]["qos_specs"], {"total_iops_sec": "100"})
         self.assertEqual({row["State"] for row in run("volume service list")}, {"up"})
-        run("quota set --gigabytes 77 admin")
-        self.assertIn({"Resource": "gigabytes", "Limit": 77}, run("quota show --volume admin"))
+        run(f"quota set --gigabytes 77 {self.project_name}")
+        self.assertIn({"Resource": "gigabytes", "Limit": 77}, run(f"quota show --volume {self.project_name}"))
         offer = run("volume transfer request create kept")
         run(f"volume transfer request accept --auth-key {offer['auth_key']} {offer['id']}")
         self.api.wait("volume", volume["id"])

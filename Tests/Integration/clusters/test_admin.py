@@ -153,6 +153,8 @@ class HelpTests(unittest.TestCase):
 
 
 class EndpointTests(StoreTestCase):
+    uses_admin_account = True
+
     def test_healthcheck(self):
         answer = call(self.store.port, "GET", "/healthcheck")
         self.assertEqual((answer.status, answer.body), (200, b"OK"))

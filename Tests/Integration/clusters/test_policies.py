@@ -17,6 +17,8 @@ from harness.waiting import eventually
 
 
 class PolicyTests(StoreTestCase):
+    uses_admin_account = True
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

@@ -33,6 +33,8 @@ def bench(*arguments, env=NO_KEYS):
 
 
 class BenchTests(S3TestCase):
+    uses_admin_account = True
+
     def report(self, *arguments):
         status, output, errors = bench(*arguments, "--json", "--duration", "1h", env=environment(self.store))
         self.assertEqual(status, 0, errors)

@@ -5,9 +5,11 @@ import json
 import os
 import sqlite3
 import unittest
+import uuid
 
 from harness.cloud_client import run_client
 from harness.ringfort import Store, call, free_port
+from harness.volume_api import VolumeAPI
 
 
 class Cloud(Store):
@@ -67,6 +69,18 @@ class CloudTestCase(unittest.TestCase):
         done = run_client(arguments, environment)
         self.assertEqual(done.returncode, status, f"openstack {arguments}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout) if done.stdout.startswith(("{", "[")) else done.stdout + done.stderr
+
+
+class ProjectTestCase(CloudTestCase):
+    """Each test has its own project, in which `api` and `openstack` act as an administrator."""
+
+    def setUp(self):
+        self.project_name = uuid.uuid4().hex
+        self.api = VolumeAPI(self.store, self.store.cloud_port).make_user(self.project_name, "admin")
+
+    def openstack(self, *arguments, **options):
+        own = {"OS_USERNAME": self.project_name, "OS_PASSWORD": "secret", "OS_PROJECT_NAME": self.project_name}
+        return super().openstack(*arguments, **own | options)
 
 
 class AdminTestCase(CloudTestCase):

@@ -1,6 +1,7 @@
 """Runs the real `ringfort` binary for the tests and talks to it."""
 
 import collections
+import contextlib
 import http.client
 import itertools
 import json
@@ -8,6 +9,7 @@ import os
 import pathlib
 import random
 import re
+import secrets
 import shutil
 import signal
 import socket
@@ -33,6 +35,8 @@ PORT_RANGE = range(*map(int, os.environ.get("RINGFORT_TEST_PORTS", "12000-32000"
 PORTS = itertools.cycle(random.sample(PORT_RANGE, len(PORT_RANGE)))
 # A compute host's tunnel takes this port whenever it is free.
 TUNNEL_PORT = 16520
+
+ACCOUNT_NUMBERS = itertools.count(1)
 
 CRASH_SIGNALS = (signal.SIGILL, signal.SIGTRAP, signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT)
 # The logs of processes that crashed while no test waited for their end. Replicas can hide that, so `run.py` fails the file.
@@ -74,6 +78,8 @@ class Process:
     prefix = ()
     # Another program than the one that is tested: that of an earlier commit.
     binary = BINARY
+    # The credentials that `Store.own_account` replaces.
+    account_variables = {}
 
     def __init__(self, arguments, directory, name):
         self.arguments, self.directory, self.name = [str(a) for a in arguments], pathlib.Path(directory), name
@@ -155,16 +161,37 @@ class Store(Process):
         super().__init__(arguments, self.scratch, "up")
         self.clients = []
 
+    def add_account(self, user, key):
+        """The name of a new account, with a user who administers it."""
+        name = f"account{next(ACCOUNT_NUMBERS)}"
+        ringfort("user", "create", f"{name}:{user}", "--key", key, "--role", ".admin", "--data", self.data)
+        return name
+
+    @contextlib.contextmanager
+    def own_account(self):
+        """Within it, `credentials` and the clients made from them are those of a new account's owner."""
+        key = secrets.token_hex(24)
+        name = self.add_account("owner", key)
+        self.account_variables = {
+            **dict.fromkeys(("ST_USER", "AWS_ACCESS_KEY_ID"), f"{name}:owner"),
+            **dict.fromkeys(("ST_KEY", "AWS_SECRET_ACCESS_KEY"), key),
+            "OS_STORAGE_URL": self.credentials()["OS_STORAGE_URL"].removesuffix("admin") + name,
+        }
+        try:
+            yield name
+        finally:
+            self.account_variables = {}
+
     def credentials(self):
         pairs = {}
         for line in (self.data / "credentials.env").read_text().splitlines():
             name, equals, value = line.removeprefix("export ").partition("=")
             if equals:
                 pairs[name] = value.strip("'\"")
-        return pairs
+        return pairs | self.account_variables
 
     def client(self, user=None, key=None):
-        """A signed-in user, the administrator unless said; closed with the store."""
+        """A signed-in user, that of `credentials` unless said; closed with the store."""
         facts = self.credentials()
         self.clients.append(Client(self.port, user or facts["ST_USER"], key or facts["ST_KEY"]))
         return self.clients[-1]
@@ -221,7 +248,10 @@ class Client:
 
 
 class StoreTestCase(unittest.TestCase):
-    """Tests of one class share a running store; each makes containers of its own."""
+    """Tests of one class share a running store. Each has its own `account`, with a `container` in it."""
+
+    # For tests of the administrator, and of what acts as them, such as the object commands with `--data`.
+    uses_admin_account = False
 
     @classmethod
     def setUpClass(cls):
@@ -230,9 +260,13 @@ class StoreTestCase(unittest.TestCase):
         cls.store.start()
 
     def setUp(self):
+        self.account = "admin" if self.uses_admin_account else self.enterContext(self.store.own_account())
+        self.connect()
+        self.container = self.make_container()
+
+    def connect(self):
         self.client = self.store.client()
         self.addCleanup(self.client.close)
-        self.container = self.make_container()
 
     def make_container(self):
         container = "/c-" + self.id().rsplit(".", 1)[1]

@@ -8,7 +8,6 @@ import botocore.config
 import botocore.exceptions
 
 from harness.client import ClientTestCase
-from harness.ringfort import ringfort
 
 
 class Bucket:
@@ -22,7 +21,7 @@ class Bucket:
 
 
 def connect(store, access_key=None, secret=None, **configuration):
-    """boto3 as it comes, for the administrator unless said."""
+    """boto3 as it comes, for the user of `credentials` unless said."""
     facts = store.credentials()
     return boto3.client(
         "s3",
@@ -44,11 +43,10 @@ def environment(store):
 class S3TestCase(ClientTestCase):
     """Each test has a bucket, which is its `container` to the Swift API."""
 
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.s3 = connect(cls.store)
-        cls.addClassCleanup(cls.s3.close)
+    def connect(self):
+        super().connect()
+        self.s3 = connect(self.store)
+        self.addCleanup(self.s3.close)
 
     def setUp(self):
         super().setUp()
@@ -74,10 +72,12 @@ class S3TestCase(ClientTestCase):
         self.assertEqual(caught.exception.response["Error"]["Code"], code, arguments)
         return caught.exception.response
 
+    @functools.cached_property
+    def other_account(self):
+        return self.store.add_account("bob", "k")
+
     def connect_other(self):
-        """A user of another account: `other:bob`."""
-        # Another test may have made him.
-        ringfort("user", "create", "--data", self.store.data, "other:bob", "--key", "k", "--role", ".admin", check=False)
-        other = connect(self.store, "other:bob", "k")
+        """The user `bob` of `other_account`."""
+        other = connect(self.store, f"{self.other_account}:bob", "k")
         self.addCleanup(other.close)
         return other

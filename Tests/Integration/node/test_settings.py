@@ -20,6 +20,8 @@ from clusters.test_reaper import add_user, until
 
 
 class SettingsTestCase(StoreTestCase):
+    uses_admin_account = True
+
     def set(self, name, value):
         """Until the end of the test."""
         ringfort("settings", "set", "--data", self.store.data, name, value)

@@ -6,22 +6,16 @@ import hashlib
 import json
 
 import yaml
-from harness.cloud import CloudTestCase
+from harness.cloud import ProjectTestCase
 from harness.mode import full_only
 from harness.stack_api import Stack, ref, resource, template
-from harness.volume_api import VolumeAPI
 
 HEAD = "heat_template_version: 2021-04-16\n"
 TOO_LARGE = "expands to more than 2 MiB"
 TOO_MUCH = "compute more than 128 MiB"
 
 
-class StackTestCase(CloudTestCase):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.api = VolumeAPI(cls.store, cls.store.cloud_port)
-
+class StackTestCase(ProjectTestCase):
     def create(self, *arguments, **fields):
         return Stack(self.api).create(*arguments, **fields)
 

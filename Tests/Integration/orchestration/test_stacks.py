@@ -372,7 +372,7 @@ class ResourceTests(StackTestCase):
         self.assertEqual({self.api.status("GET", f"/identity/v3/{kind}s/{ids[kind]}") for kind in ids}, {404})
 
     def test_an_administrator_lends_no_rights_by_a_check_and_loses_none_by_a_deletion(self):
-        member = self.api.make_user("colleague", "member", ("admin", self.api.project))
+        member = self.api.make_user("colleague", "member", (self.project_name, self.api.project))
         group = resource("AutoScalingGroup", min_size=0, max_size=1, resource={"type": "OS::Keystone::Role"})
         policy = resource(
             "ScalingPolicy", auto_scaling_group_id=ref("g"), adjustment_type="exact_capacity", scaling_adjustment=1
@@ -383,7 +383,7 @@ class ResourceTests(StackTestCase):
         self.assertIn("not authorized", stack.nested("g").wait("UPDATE_FAILED").reason)
 
         held = resource(
-            "Keystone::UserRoleAssignment", user="colleague", roles=[{"role": "member", "project": "admin"}]
+            "Keystone::UserRoleAssignment", user="colleague", roles=[{"role": "member", "project": self.project_name}]
         )
         self.create(template({"held": held})).delete()
         self.assertEqual(member.status("GET", stack.path), 200)

@@ -294,7 +294,7 @@ class ListingTests(S3TestCase):
         row = page["Contents"][0]
         self.assertEqual((row["Key"], row["Size"], row["StorageClass"]), ("0", 1, "STANDARD"))
         self.assertEqual(row["ETag"], f'"{hashlib.md5(b"0").hexdigest()}"')
-        self.assertEqual(row["Owner"]["ID"], "AUTH_admin")
+        self.assertEqual(row["Owner"]["ID"], f"AUTH_{self.account}")
         self.assertNotIn("Owner", self.bucket.list_objects_v2()["Contents"][0])
         self.assertIn("Owner", self.bucket.list_objects()["Contents"][0])
         none = self.bucket.list_objects_v2(MaxKeys=0)
@@ -430,7 +430,7 @@ class VersionTests(S3TestCase):
 
 class ErrorTests(S3TestCase):
     def test_who_asks(self):
-        for key, secret, code in ((None, "wrong", "SignatureDoesNotMatch"), ("admin:nobody", None, "InvalidAccessKeyId")):
+        for key, secret, code in ((None, "wrong", "SignatureDoesNotMatch"), (f"{self.account}:nobody", None, "InvalidAccessKeyId")):
             stranger = connect(self.store, key, secret)
             self.addCleanup(stranger.close)
             self.assertRefused(code, stranger.list_buckets)

@@ -67,12 +67,12 @@ class AccessListTests(S3TestCase):
 
     def test_grants(self):
         other = Bucket(self.connect_other(), self.name)
-        self.put("o", GrantRead='id="AUTH_other"')
+        self.put("o", GrantRead=f'id="AUTH_{self.other_account}"')
         self.assertEqual(other.get_object(Key="o")["Body"].read(), b"x")
         self.assertRefused("AccessDenied", self.nobody.get_object, Key="o")
         self.assertRefused("AccessDenied", other.put_object_acl, Key="o", ACL="public-read")
         grants = self.bucket.get_object_acl(Key="o")["Grants"]
-        self.assertEqual([(grant["Grantee"]["ID"], grant["Permission"]) for grant in grants], [("AUTH_other", "READ")])
+        self.assertEqual([(grant["Grantee"]["ID"], grant["Permission"]) for grant in grants], [(f"AUTH_{self.other_account}", "READ")])
         # As clients change a list: what they got, and one more.
         owner = self.bucket.get_bucket_acl()["Owner"]
         grants.append({"Grantee": {"Type": "Group", "URI": ALL_USERS}, "Permission": "READ"})
@@ -84,8 +84,8 @@ class AccessListTests(S3TestCase):
         self.assertEqual(self.bucket.get_bucket_acl()["Grants"], [])
 
     def test_what_an_account_may_do_is_not_for_all_of_its_users(self):
-        ringfort("user", "create", "--data", self.store.data, "admin:reader", "--key", "k")
-        reader = Bucket(connect(self.store, "admin:reader", "k"), self.name)
+        ringfort("user", "create", "--data", self.store.data, f"{self.account}:reader", "--key", "k")
+        reader = Bucket(connect(self.store, f"{self.account}:reader", "k"), self.name)
         self.addCleanup(reader.client.close)
         self.put("plain")
         self.put("private", ACL="private")
@@ -103,24 +103,24 @@ class AccessListTests(S3TestCase):
         other.put_object(Key="theirs", Body=b"x")
         self.assertEqual(other.get_object(Key="theirs")["Body"].read(), b"x")
         acl = other.get_object_acl(Key="theirs")
-        self.assertEqual((acl["Owner"]["ID"], acl["Grants"][0]["Grantee"]["ID"]), ("AUTH_other", "AUTH_other"))
+        self.assertEqual((acl["Owner"]["ID"], acl["Grants"][0]["Grantee"]["ID"]), (f"AUTH_{self.other_account}", f"AUTH_{self.other_account}"))
         other.put_object_acl(Key="theirs", ACL="public-read")
         self.assertEqual(self.nobody.get_object(Key="theirs")["Body"].read(), b"x")
         # It lies in the account of the bucket, whose owner may do everything with it.
         self.assertEqual(self.get("theirs"), b"x")
         upload = other.create_multipart_upload(Key="parts")["UploadId"]
-        self.assertEqual(other.list_parts(Key="parts", UploadId=upload)["Owner"]["ID"], "AUTH_other")
+        self.assertEqual(other.list_parts(Key="parts", UploadId=upload)["Owner"]["ID"], f"AUTH_{self.other_account}")
         rules = [{"ObjectOwnership": "BucketOwnerPreferred"}]
         self.bucket.put_bucket_ownership_controls(OwnershipControls={"Rules": rules})
         other.put_object(Key="given", Body=b"x", ACL="bucket-owner-full-control")
-        self.assertEqual(self.bucket.get_object_acl(Key="given")["Owner"]["ID"], "AUTH_admin")
+        self.assertEqual(self.bucket.get_object_acl(Key="given")["Owner"]["ID"], f"AUTH_{self.account}")
         self.assertRefused("AccessDenied", other.get_object_acl, Key="given")
 
     def test_copies_of_what_a_list_opens(self):
         other = self.connect_other()
         other.create_bucket(Bucket=self.name[:50] + "-own")
         mine = Bucket(other, self.name[:50] + "-own")
-        self.put("shared", GrantRead='id="AUTH_other"')
+        self.put("shared", GrantRead=f'id="AUTH_{self.other_account}"')
         self.put("closed")
         mine.copy_object(Key="copy", CopySource={"Bucket": self.name, "Key": "shared"})
         self.assertEqual(mine.get_object(Key="copy")["Body"].read(), b"x")
@@ -133,6 +133,8 @@ class AccessListTests(S3TestCase):
 
 
 class AccessKeyTests(S3TestCase):
+    uses_admin_account = True
+
     def test_pairs_of_a_user(self):
         own = ["--data", self.store.data, "admin:admin"]
         pair = ringfort_json("key", "create", *own)
@@ -230,7 +232,7 @@ class FormTests(S3TestCase):
     def test_grants_count(self):
         other = Bucket(self.connect_other(), self.name)
         other.client.list_buckets()
-        self.assertEqual(self.send(self.form("o", {"x-amz-grant-read": "id=AUTH_other"})).status_code, 204)
+        self.assertEqual(self.send(self.form("o", {"x-amz-grant-read": f"id=AUTH_{self.other_account}"})).status_code, 204)
         self.assertEqual(other.get_object(Key="o")["Body"].read(), b"of a browser")
         self.bucket.put_public_access_block(PublicAccessBlockConfiguration={"BlockPublicAcls": True})
         self.assertError(self.send(self.form("o", {"x-amz-grant-read": f"uri={ALL_USERS}"})), 403, "AccessDenied")

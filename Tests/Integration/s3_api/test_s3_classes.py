@@ -154,7 +154,7 @@ class StorageClassTests(S3TestCase):
         unfinished = Upload(old, "unfinished")
         unfinished.send(1, b"part")
 
-        transfer = ("bucket", "transfer", "giver/given", "--to", "other", *node)
+        transfer = ("bucket", "transfer", "giver/given", "--to", self.other_account, *node)
         swift = Client(self.store.port, "giver:ann", "k")
         self.addCleanup(swift.connection.close)
         swift("PUT", "/links")
@@ -166,11 +166,11 @@ class StorageClassTests(S3TestCase):
         swift("DELETE", "/links/link")
         foreign = {"X-Symlink-Target": "given/coded", "X-Symlink-Target-Account": "AUTH_giver"}
         self.assertEqual(self.client("PUT", f"{self.container}/link", b"", foreign).status, 201)
-        self.assertIn(f"a symlink to it in AUTH_admin/{self.name}", ringfort(*transfer, "--dry-run").stdout)
+        self.assertIn(f"a symlink to it in AUTH_{self.account}/{self.name}", ringfort(*transfer, "--dry-run").stdout)
         service = {"Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject"}
         old.put_bucket_policy(Policy=json.dumps({"Statement": [{**service, "Resource": "arn:aws:s3:::given/*"}]}))
         self.bucket.put_bucket_logging(BucketLoggingStatus={"LoggingEnabled": {"TargetBucket": "given", "TargetPrefix": ""}})
-        self.assertIn(f"access logs of AUTH_admin/{self.name}", ringfort(*transfer, "--dry-run", check=False).stdout)
+        self.assertIn(f"access logs of AUTH_{self.account}/{self.name}", ringfort(*transfer, "--dry-run", check=False).stdout)
         self.bucket.put_bucket_logging(BucketLoggingStatus={})
         old.delete_bucket_policy()
 

@@ -52,7 +52,7 @@ class DetourTests(PolicyTestCase):
         other.copy_object(Key="o", CopySource=f"{self.name}/o")
         self.assertRefused("AccessDenied", other.copy_object, Key="o", CopySource=old)
         self.allow(self.statement("s3:GetObjectVersion"))
-        self.assertRefused("AccessDenied", other.copy_object, Key="o", CopySource=old, ExpectedSourceBucketOwner="AUTH_other")
+        self.assertRefused("AccessDenied", other.copy_object, Key="o", CopySource=old, ExpectedSourceBucketOwner=f"AUTH_{self.other_account}")
         other.copy_object(Key="o", CopySource=old)
         self.assertEqual(other.get_object(Key="o")["Body"].read(), b"secret")
 

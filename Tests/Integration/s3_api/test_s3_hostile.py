@@ -418,7 +418,7 @@ class SizeTests(HostileTestCase):
         self.assertEqual(len(self.bucket.get_bucket_lifecycle_configuration()["Rules"][0]["Filter"]["Prefix"]), 50_000)
 
     def test_headers_that_are_kept(self):
-        grants = ",".join(["id=AUTH_admin"] * 2100)
+        grants = ",".join([f"id=AUTH_{self.account}"] * 2100)
         answer = self.request("PUT", self.object, headers={"x-amz-grant-full-control": grants})
         self.assertEqual(answer, (400, "MalformedACLError"))
         answer = self.request("PUT", self.object, headers={"content-type": "a/" + "b" * 60_000})

@@ -125,7 +125,7 @@ class InventoryTests(S3TestCase):
             "Resource": f"arn:aws:s3:::{name}/*",
             "Condition": {
                 "ArnLike": {"aws:SourceArn": f"arn:aws:s3:::{self.name}"},
-                "StringEquals": {"aws:SourceAccount": "AUTH_admin", "s3:x-amz-acl": "bucket-owner-full-control"},
+                "StringEquals": {"aws:SourceAccount": f"AUTH_{self.account}", "s3:x-amz-acl": "bucket-owner-full-control"},
             },
         }
         other.put_bucket_policy(Bucket=name, Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
@@ -139,12 +139,12 @@ class InventoryTests(S3TestCase):
             found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]
             return [finding for finding in found if finding["check"] == "rule-denied"]
 
-        ringfort("user", "create", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
-        owner, self.bucket = self.bucket, Bucket(connect(self.store, "admin:bob", "k"), self.name)
+        ringfort("user", "create", "--data", self.store.data, f"{self.account}:bob", "--key", "k", "--role", ".admin")
+        owner, self.bucket = self.bucket, Bucket(connect(self.store, f"{self.account}:bob", "k"), self.name)
         self.addCleanup(self.bucket.client.close)
         for key in ("kept", "old"):
             owner.put_object(Key=key, Body=b"x")
-        denied = {"Effect": "Deny", "Principal": {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}}
+        denied = {"Effect": "Deny", "Principal": {"AWS": f"arn:aws:iam::AUTH_{self.account}:user/bob"}}
         statements = [
             denied | {"Action": "s3:ListBucket", "Resource": f"arn:aws:s3:::{self.name}"},
             denied | {"Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{self.name}/kept"},

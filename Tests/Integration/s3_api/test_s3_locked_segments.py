@@ -14,6 +14,8 @@ from harness.waiting import eventually
 
 
 class LockedSegmentTests(S3TestCase):
+    uses_admin_account = True
+
     def setUp(self):
         super().setUp()
         self.segments = Bucket(self.s3, self.name[:50] + "-seg")

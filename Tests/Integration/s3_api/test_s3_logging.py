@@ -19,6 +19,8 @@ LINE = re.compile(
 
 
 class LoggingTests(S3TestCase):
+    uses_admin_account = True
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()

@@ -73,7 +73,7 @@ class NotificationTests(S3TestCase):
     def subscribe(self, *events, kind="Topic", target="hook", **rule):
         service = {"Topic": "sns", "Queue": "sqs", "LambdaFunction": "lambda"}[kind]
         rule.update(Events=list(events))
-        rule[f"{kind}Arn"] = f"arn:aws:{service}:us-east-1:AUTH_admin:{target}"
+        rule[f"{kind}Arn"] = f"arn:aws:{service}:us-east-1:AUTH_{self.account}:{target}"
         self.bucket.put_bucket_notification_configuration(NotificationConfiguration={f"{kind}Configurations": [rule]})
 
     def names(self):

@@ -52,7 +52,7 @@ class NumberTests(S3TestCase):
                 ("GET", f"?versions&key-marker=m&version-id-marker={n}", {}, ""),
                 ("GET", "/m", {"If-Modified-Since": date}, ""),
                 ("GET", "/m?attributes", parts, ""),
-                ("GET", f"/m?AWSAccessKeyId=admin:admin&Signature=x&Expires={n}", {}, ""),
+                ("GET", f"/m?AWSAccessKeyId={self.account}:owner&Signature=x&Expires={n}", {}, ""),
                 ("PUT", f"{upload}&partNumber={n}", {}, "x"),
                 ("PUT", f"{upload}&partNumber=2", {**source, "x-amz-copy-source-range": f"bytes=0-{n}"}, ""),
                 ("PUT", "/o", {"Content-Encoding": "aws-chunked", "x-amz-decoded-content-length": n}, "x"),

@@ -23,7 +23,7 @@ class PartRightTests(PolicyTestCase):
 
     def test_by_the_list_of_the_object(self):
         other = Bucket(self.connect_other(), self.name)
-        self.bucket.put_bucket_acl(GrantWrite="id=AUTH_other")
+        self.bucket.put_bucket_acl(GrantWrite=f"id=AUTH_{self.other_account}")
         for status in ("Suspended", "Enabled"):
             self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": status})
             self.upload("public", ACL="public-read")

@@ -61,7 +61,7 @@ class PolicyTests(PolicyTestCase):
     def test_another_account(self):
         other = Bucket(self.connect_other(), self.name)
         self.put("in/o")
-        principal = {"AWS": "arn:aws:iam::AUTH_other:user/bob"}
+        principal = {"AWS": f"arn:aws:iam::AUTH_{self.other_account}:user/bob"}
         actions = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:GetObjectTagging"]
         self.allow(self.statement(actions, "/in/*", principal=principal))
         # Tags and the like of a new object need rights of their own.

@@ -43,11 +43,11 @@ class RememberedSignerTests(S3TestCase):
 
     def test_a_changed_key_ends_its_urls(self):
         self.put("o")
-        ringfort("user", "create", "--data", self.store.data, "admin:temp", "--key", "old", "--role", ".admin")
-        url = self.url("get_object", "o", user=("admin:temp", "old"))
+        ringfort("user", "create", "--data", self.store.data, f"{self.account}:temp", "--key", "old", "--role", ".admin")
+        url = self.url("get_object", "o", user=(f"{self.account}:temp", "old"))
         until(self, lambda: self.status("GET", url) == 200, "the user is known")
         self.assertEqual(self.status("GET", url), 200)
-        ringfort("user", "set-key", "--data", self.store.data, "admin:temp", "--key", "new")
+        ringfort("user", "set-key", "--data", self.store.data, f"{self.account}:temp", "--key", "new")
         until(self, lambda: self.status("GET", url) == 403, "the old key is refused")
 
     def test_a_policy_sees_the_age_of_each_url(self):

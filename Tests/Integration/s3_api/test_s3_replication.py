@@ -125,12 +125,12 @@ class ReplicationTests(S3TestCase):
             self.addCleanup(bucket.delete_bucket_policy)
             bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
 
-        ringfort("user", "create", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
-        as_bob = connect(self.store, "admin:bob", "k")
+        ringfort("user", "create", "--data", self.store.data, f"{self.account}:bob", "--key", "k", "--role", ".admin")
+        as_bob = connect(self.store, f"{self.account}:bob", "k")
         self.addCleanup(as_bob.close)
         self.replicate()
         as_bob.put_bucket_replication(Bucket=self.name, ReplicationConfiguration=self.rule())
-        bob = {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}
+        bob = {"AWS": f"arn:aws:iam::AUTH_{self.account}:user/bob"}
         elsewhere = {"NotIpAddress": {"aws:SourceIp": "192.0.2.0/24"}}
         restrict(
             self.bucket,

@@ -529,7 +529,7 @@ class RateLimitTests(RequestTestCase):
 
     def test_a_denied_account_is_access_denied(self):
         other = self.connect_other()
-        self.set("rate-limit.denied", "other")
+        self.set("rate-limit.denied", self.other_account)
         self.assertRefused("AccessDenied", other.list_buckets)
 
     def test_a_slow_copy_keeps_the_connection_alive(self):

@@ -150,8 +150,8 @@ class FormRightsTests(PolicyTestCase):
         return requests.post(form["url"], data=form["fields"], files={"file": ("f", b"x")}, timeout=30).status_code
 
     def test_a_form_obeys_its_conditions(self):
-        self.assertEqual(self.send(**{"x-amz-expected-bucket-owner": "AUTH_other"}), 403)
-        fields = {"x-amz-expected-bucket-owner": "AUTH_admin", "If-None-Match": "*"}
+        self.assertEqual(self.send(**{"x-amz-expected-bucket-owner": f"AUTH_{self.other_account}"}), 403)
+        fields = {"x-amz-expected-bucket-owner": f"AUTH_{self.account}", "If-None-Match": "*"}
         self.assertEqual([self.send(**fields), self.send(**fields)], [204, 412])
 
     def test_forms_are_bound_to_what_holds_for_others(self):

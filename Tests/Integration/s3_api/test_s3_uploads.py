@@ -218,7 +218,7 @@ class UploadTests(S3TestCase):
         theirs = Upload(other, "theirs")
         for bucket in (self.bucket, other):
             owners = {row["Key"]: row["Initiator"]["ID"] for row in bucket.list_multipart_uploads()["Uploads"]}
-            self.assertEqual(owners, {"mine": "AUTH_admin", "theirs": "AUTH_other"})
+            self.assertEqual(owners, {"mine": f"AUTH_{self.account}", "theirs": f"AUTH_{self.other_account}"})
         theirs.send(1, b"x")
         theirs.complete()
         self.assertEqual(other.head_object(Key="theirs")["ContentType"], "binary/octet-stream")

@@ -35,6 +35,8 @@ def archive(*names: str) -> bytes:
 class SwiftPolicyTestCase(S3TestCase):
     """The bucket has `secret/o` and `open/o`. `self.other` is a container without a policy."""
 
+    uses_admin_account = True
+
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
