@@ -13,6 +13,7 @@ import uuid
 from botocore.exceptions import ClientError
 from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness import vault
+from harness.barriers import run_workers
 from harness.cloud import Cloud, CloudTestCase
 from harness.network_api import NetworkAPI
 from harness.nodes import JoinTestCase
@@ -88,8 +89,9 @@ class KeyTestCase(CloudTestCase):
             file.unlink()
         self.store.start()
 
-    def until_finding(self, check):
-        eventually(lambda: check in checks(self.store), check, 90, pause=3)
+    def assert_finding(self, check):
+        run_workers(self.store, "health-refresh")
+        self.assertIn(check, checks(self.store))
 
 
 class KeyTests(OnPostgreSQL, KeyTestCase):
@@ -281,10 +283,12 @@ class LifetimeTests(KeyTestCase):
         self.command("kms", "delete", "needed", "--after", "7d")
         self.refused("waiting period", "kms", "destroy", "needed", "--yes")
         shift(node, 8 * DAY)
-        self.until_finding("keys-pending-deletion")
+        run_workers(node, "key-deletion")
+        self.assert_finding("keys-pending-deletion")
         self.assertEqual(node.count("secrets", "destroyed_key"), 0, "the clock's jump is not confirmed")
         ringfort("clock", "confirm", "--data", node.data)
-        eventually(lambda: node.count("secrets", "destroyed_key") == 1, "it is destroyed", 90, pause=0.5)
+        run_workers(node, "key-deletion")
+        self.assertEqual(node.count("secrets", "destroyed_key"), 1)
         self.assertIn("needed", [one["name"] for one in self.command("kms", "list")])
         self.command("kms", "destroy", "needed", "--yes")
         self.command("cloud", "restore", backup)
@@ -349,15 +353,15 @@ class VaultTests(KeyTestCase):
         self.assertEqual(self.api.status("GET", secret), 503)
         self.assertEqual(self.api.status("POST", f"{BASE}/secrets", PASSWORD), 503)
         self.bucket.put_object(Key="unaffected", ServerSideEncryption="AES256")
-        self.until_finding("root-key-unavailable")
+        self.assert_finding("root-key-unavailable")
         self.refused("was not changed", "kms", "root", "local")
         server.process.send_signal(signal.SIGCONT)
         self.until("o", SMALL)
-        self.until_finding("vault-token-expires")
+        self.assert_finding("vault-token-expires")
 
         # The token is replaced after it has ended, and the older version of Vault's key is retired.
         server("transit/keys/ringfort/rotate")
-        self.until_finding("vault-key-rotated")
+        self.assert_finding("vault-key-rotated")
         server("auth/token/revoke", token=server.token)
         node.stop()
         node.start()

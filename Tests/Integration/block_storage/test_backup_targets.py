@@ -9,6 +9,7 @@ import unittest
 
 import botocore.exceptions
 from harness import minio, s3
+from harness.barriers import fresh_report
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.remotes import Relay, Site, listing
 from harness.ringfort import ringfort, ringfort_json
@@ -106,7 +107,7 @@ class TargetTestCase(ComputeTestCase):
 
     def await_finding(self, text, without=None):
         def is_reported():
-            report = ringfort("doctor", "--data", self.store.data, check=False).stdout
+            report = fresh_report(self.store)
             return text in report and not (without and without in report)
 
         eventually(is_reported, f"doctor says: {text}", 60, pause=1)

@@ -7,6 +7,7 @@ import contextlib
 import random
 import subprocess
 
+from harness.barriers import run_workers
 from harness.ringfort import ringfort, ringfort_json
 from harness.volume_api import VolumeAPI
 from harness.volume_export import Export
@@ -97,7 +98,8 @@ class EncryptionTests(ComputeTestCase):
         api, first, second, control = self.api, marked(1), marked(2), marked(3)
         volume = self.filled(first)
         window = f"volumes/{volume}/os-rewind-window"
-        eventually(lambda: api("GET", window)["rewind_window"]["earliest"], "the volume has a history", 120)
+        run_workers(self.store, "volume-rewind")
+        self.assertTrue(api("GET", window)["rewind_window"]["earliest"])
         moment = now()
         snapshot = api.make("snapshot", volume_id=volume)
         backups = [api.make("backup", volume_id=volume, container=name) for name in ("local", "keyed")]
@@ -140,7 +142,8 @@ class EncryptionTests(ComputeTestCase):
         api.act(volume, "os-retype", new_type="__DEFAULT__", migration_policy="on-demand")
         self.assert_holds(volume, contents, encrypted=False)
         api.delete("volume", parent)
-        eventually(lambda: not self.has_key(api, released), "the deleted volume's key is released", 120)
+        run_workers(self.store, "volume-keys")
+        self.assertFalse(self.has_key(api, released))
         self.change_key(released, "enable")
         self.assertTrue(self.has_key(api, released))
         self.assertTrue(self.has_key(api, key))
@@ -195,8 +198,9 @@ class EncryptionTests(ComputeTestCase):
             held = [pool.submit(export.io, command) for command in ("read -P 1 0 4k", "write -P 2 4k 4k")]
             second = ringfort(*Export(self.store.data, volume).arguments, check=False)
             self.assertIn("is disabled", second.stderr)
-            doctor = ("doctor", "--json", "--data", self.store.data)
-            eventually(lambda: "volume-key-unusable" in ringfort(*doctor, check=False).stdout, "doctor", 120, pause=3)
+            run_workers(self.store, "health-refresh")
+            report = ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout
+            self.assertIn("volume-key-unusable", report)
             self.assertEqual(concurrent.futures.wait(held, timeout=1).done, set())
             self.change_key(self.key(volume), "enable")
             self.assertEqual([request.result() for request in held], ["", ""])

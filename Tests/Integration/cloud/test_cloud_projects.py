@@ -18,6 +18,7 @@ import uuid
 import botocore.exceptions
 from harness import isolation, remotes
 from harness import ringfort as processes
+from harness.barriers import fresh_report
 from harness.compute_api import ComputeAPI
 from harness.database_api import TABLES, Agents, DatabaseAPI
 from harness.mode import full_only
@@ -479,8 +480,7 @@ class ProjectTests(unittest.TestCase):
         # As if that were long ago.
         self.sql("identity", f"DELETE FROM deleted_project WHERE id = '{owner.project}'")
         finding = f"{owner.project} (access key, bucket, secret, volume)"
-        doctor = ("doctor", "--data", self.store.data)
-        eventually(lambda: finding in ringfort(*doctor, check=False).stdout, "doctor finds it", 90, pause=3)
+        self.assertIn(finding, fresh_report(self.store))
         self.assertEqual(self.purge(owner.project, "--yes")["status"], "done")
         self.assertEqual(self.rows(owner.project), {})
         self.assertNotIn(owner.project, self.states())

@@ -10,6 +10,7 @@ import re
 import shutil
 import unittest
 
+from harness.barriers import sync_replicas
 from harness.cloud import Cloud
 from harness.mode import IS_FULL
 from harness.nodes import JoinTestCase
@@ -76,6 +77,10 @@ class ErasureTestCase(unittest.TestCase):
         found = self.bucket.get_object(Key=key, **options)["Body"].read()
         self.assertTrue(found == body, f"{key} has {len(found)} other bytes")
 
+    def assert_complete(self):
+        sync_replicas(self.store)
+        self.assertTrue(is_sound(self.store, self.name), "not all fragments are in their places")
+
     def assert_ranges(self, key, body):
         edges = [0, 1, 256 * KIB - 1, 256 * KIB, 700 * KIB, MIB - 1, MIB, MIB + 5, len(body) - 3, len(body) - 1]
         for first in edges:
@@ -136,7 +141,7 @@ class ClientTests(ErasureTestCase):
         for key in ("parts", "copy", "secret"):
             self.assert_holds(key, whole)
             self.assert_holds(key, whole[PART - 9 : PART + 10], Range=f"bytes={PART - 9}-{PART + 9}")
-        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
+        self.assert_complete()
 
     def test_storage_classes_and_transitions(self):
         hot, body = Bucket(self.s3, "hot"), data(MIB + 11)
@@ -190,7 +195,7 @@ class TooFewDevicesTests(ErasureTestCase):
         bodies = {str(number): data(FILED, number) for number in range(8)}
         for key, body in bodies.items():
             self.bucket.put_object(Key=key, Body=body)
-        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
+        self.assert_complete()
         removed = ringfort("device", "remove", "--force", "--data", self.store.data, "d6")
         self.assertIn("Warning: Policy cold: It needs 6 devices, and the cluster has 5.", removed.stderr)
         ringfort("rebalance", "status", "--watch", "--data", self.store.data, timeout=120)
@@ -221,7 +226,7 @@ class MovedPlaceTests(ErasureTestCase):
         command("device", "add", self.store.data / "devices/d7")
         command("rebalance", "status", "--watch")
         self.bucket.put_object(Key="o", Body=data(FILED))
-        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
+        self.assert_complete()
         first, *_, last = places()
         command("workers", "pause", "object-replicator")
         for change in (("drain", first), ("set-weight", first, "0.001"), ("drain", last)):
@@ -230,7 +235,7 @@ class MovedPlaceTests(ErasureTestCase):
         eventually(lambda: places()[5] == first, "the first device has the last place")
         self.assertFalse(is_sound(self.store, self.name))
         command("workers", "resume", "object-replicator")
-        eventually(lambda: is_sound(self.store, self.name), "each fragment is in its place")
+        self.assert_complete()
         eventually(lambda: len(blobs(self.store)) == 6, "no other fragment is left")
         self.assert_holds("o", data(FILED))
 
@@ -276,7 +281,7 @@ class DiskTests(ErasureTestCase):
 
     def test_an_object_with_too_few_fragments_is_named_as_lost(self):
         self.bucket.put_object(Key="o", Body=data(FILED))
-        eventually(lambda: is_sound(self.store, f"{self.name}/o"), "all fragments are stored")
+        self.assert_complete()
         lost = {place["device"]["device"] for place in fragments(self.store, f"{self.name}/o")[:3]}
         self.restart(lambda: [path.unlink() for path in blobs(self.store) if lost & set(path.parts)])
         self.assertEqual(self.client("GET", f"/{self.name}/o").status, 503)

@@ -9,6 +9,7 @@ import subprocess
 import time
 import unittest
 
+from harness.barriers import sync_replicas
 from harness.mode import assert_faster
 from harness.operating import Server, scratch_directory, sourced, use_small_rings
 from harness.ringfort import CLIENT, Client, Store, StoreTestCase, call, ringfort, ringfort_json
@@ -255,14 +256,10 @@ class ClusterPolicyTests(JoinTestCase):
             node.again("up", *self.options)
         names = sorted(set(bodies) - {gone})
         other = self.nodes[2].client()
-        eventually(lambda: other.names("/loose") == names, "all objects are listed", 60)
-
-        def whole():
-            done = ringfort("verify", "AUTH_admin/loose", "--data", one.data, "--json", check=False)
-            sums = json.loads(done.stdout)["sums"]
-            return sums["copies"] == sums["ok"] == 3 * len(names)
-
-        eventually(whole, "all objects have three copies", 60)
+        sync_replicas(one)
+        self.assertEqual(other.names("/loose"), names)
+        sums = ringfort_json("verify", "AUTH_admin/loose", "--data", one.data)["sums"]
+        self.assertEqual((sums["copies"], sums["ok"]), (3 * len(names),) * 2)
         for name in names:
             self.assertEqual(other("GET", f"/loose/{name}").body, bodies[name], name)
 

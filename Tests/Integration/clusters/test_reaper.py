@@ -7,6 +7,7 @@ import urllib.parse
 
 import swiftclient
 
+from harness.barriers import sync_replicas
 from harness.cluster import Cluster
 from harness.mode import IS_FULL
 from harness.ringfort import Client, Store, call, ringfort, ringfort_json, sign_in
@@ -73,6 +74,7 @@ class StoreReaperTests(unittest.TestCase):
         for container, name in names():
             body = bytes(LARGE) if (container, name) == ("plain", "o050") else name.encode()
             connection.put_object(container, name, body)
+        sync_replicas(self.store)
 
     def check_that_it_is_gone(self):
         for method in ("GET", "HEAD"):
@@ -93,6 +95,7 @@ class StoreReaperTests(unittest.TestCase):
         other = self.store.client()
         self.assertEqual(other("PUT", "/c").status, 201)
         self.assertEqual(other("PUT", "/c/kept", b"x").status, 201)
+        sync_replicas(self.store)
         self.assertEqual(self.objects(), 3)
         self.fill()
         self.assertEqual(self.objects(), 3 + 3 * 300)

@@ -7,6 +7,7 @@ import shutil
 import time
 import unittest
 
+from harness.barriers import run_workers, sync_replicas
 from harness.cluster import Cluster
 from harness.mode import assert_faster
 from harness.ringfort import Store, call, ringfort, ringfort_json
@@ -44,23 +45,6 @@ class AuditTests(unittest.TestCase):
         self.container = "/c-" + self.id().rsplit(".", 1)[1]
         self.assertEqual(self.client("PUT", self.container).status, 201)
 
-    def worker(self, name="auditor"):
-        workers = ringfort_json("workers", "list", "--data", self.store.data)["workers"]
-        return next(worker for worker in workers if worker["name"] == name)
-
-    def audit(self):
-        """One pass that began after this call."""
-        before = self.worker()["done"], self.worker()["last_pass"]
-        ringfort("workers", "pace", "auditor", 0, "--data", self.store.data)
-        deadline = time.monotonic() + 20
-        while True:
-            worker = self.worker()
-            is_over = worker["state"] == "idle" and worker["last_pass"] is not None
-            if is_over and (worker["done"], worker["last_pass"]) != before:
-                return worker
-            self.assertLess(time.monotonic(), deadline, worker)
-            time.sleep(0.2)
-
     def verify(self, name):
         done = ringfort("verify", f"{ACCOUNT}{name}", "--data", self.store.data, check=False)
         return done.returncode, done.stdout.splitlines()
@@ -73,6 +57,7 @@ class AuditTests(unittest.TestCase):
         """Uploads a large object and damages one of its copies: the body, and the device of that copy."""
         body = os.urandom(1 << 20)
         self.assertEqual(self.client("PUT", self.container + name, body).status, 201)
+        sync_replicas(self.store)
         self.assertEqual(self.verify(self.container)[0], 0)
         file = next(file for file in self.store.data.glob("devices/*/blobs/*/*") if holds(file, body))
         flip(file, 700_000)
@@ -86,7 +71,7 @@ class AuditTests(unittest.TestCase):
     def test_a_damaged_body_is_found_and_healed(self):
         damaged = self.metric("ringfort_auditor_damaged_total")
         body, _ = self.damaged_body("/large")
-        self.audit()
+        run_workers(self.store, "auditor")
         self.assertEqual(self.metric("ringfort_auditor_damaged_total"), damaged + 1)
         self.store.wait_for_log("The audit found a damaged copy")
         self.assertEqual(self.client("GET", self.container + "/large").body, body)
@@ -118,6 +103,7 @@ class AuditTests(unittest.TestCase):
         self.pause_the_auditor()
         needle = os.urandom(64).hex().encode()
         self.assertEqual(self.client("PUT", self.container + "/small", needle * 20).status, 201)
+        sync_replicas(self.store)
         answer = ringfort_json("verify", f"{ACCOUNT}{self.container}", "--data", self.store.data)
         self.assertEqual([copy["state"] for copy in answer["objects"][0]["copies"]], ["ok"] * 3)
         self.assertEqual((answer["sums"]["objects"], answer["sums"]["ok"]), (1, 3))

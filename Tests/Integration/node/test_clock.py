@@ -9,6 +9,7 @@ from unittest import mock
 
 import botocore.compat
 from botocore.exceptions import ClientError
+from harness.barriers import run_workers, sync_replicas
 from harness.cloud import Cloud
 from harness.nodes import JoinTestCase
 from harness.operating import use_small_rings
@@ -18,6 +19,7 @@ from harness.waiting import eventually
 
 DAY = 86_400
 YEAR = 365 * DAY
+DELETING_WORKERS = ("expirer", "lifecycle", "upload-sweeper", "account-reaper")
 
 
 def checks(node):
@@ -71,8 +73,8 @@ class OneNodeTests(unittest.TestCase):
         version = locked.put_object(Key="o", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until)["VersionId"]
 
         self.shift(YEAR)
-        # Several passes of every worker.
-        time.sleep(4)
+        sync_replicas(self.node)
+        run_workers(self.node, *DELETING_WORKERS)
         self.assertEqual(self.keys(), ["old", "timed"])
         self.assertEqual(self.node.client()("GET", "/aging/timed").status, 200)
         with self.assertRaisesRegex(ClientError, "AccessDenied"):
@@ -130,7 +132,7 @@ class ClusterTests(JoinTestCase):
         self.addCleanup(other.close)
         self.assertEqual(other("PUT", "/c/new", b"x").status, 201)
         self.assertAlmostEqual(float(client("HEAD", "/c/new").headers["X-Timestamp"]), time.time(), delta=600)
-        # Several passes of every worker.
-        time.sleep(4)
+        sync_replicas(first)
+        run_workers(first, *DELETING_WORKERS, everywhere=True)
         self.assertEqual([one("GET", "/c/timed").status for one in (client, other)], [200, 200])
         self.assertEqual(client.names("/c"), ["new", "timed"])

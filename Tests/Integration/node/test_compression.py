@@ -10,6 +10,7 @@ import shutil
 import unittest
 
 from clusters.test_erasure import blob_bytes, blobs, is_sound
+from harness.barriers import sync_replicas
 from harness.ringfort import Store, call, ringfort, ringfort_json
 from harness.s3 import Bucket, connect
 from harness.uploads import PART, Upload
@@ -71,7 +72,8 @@ class CompressionTests(unittest.TestCase):
         self.assertEqual(self.client("HEAD", "/logs").headers["X-Container-Bytes-Used"], str(total))
         listed = {row["Key"]: row["Size"] for row in self.bucket.list_objects_v2()["Contents"]}
         self.assertEqual(listed, {key: len(body) for key, body in bodies.items()})
-        (saved,) = eventually(lambda: len(found := set(self.saved())) == 1 and found, "equal savings")
+        sync_replicas(self.store)
+        (saved,) = set(self.saved())
         self.assertGreater(saved, total / 3)
         self.assertLess(blob_bytes(self.store), 2 * total)
         self.assertRegex(ringfort("status", "--data", self.store.data).stdout, r"Compression: saves [\d.]+ MiB")
@@ -98,13 +100,15 @@ class CompressionTests(unittest.TestCase):
         self.bucket.put_object(Key="old", Body=body)
         self.policy("set", "Policy-0", "--compression", "lz4")
         self.assertEqual(self.client("COPY", "/logs/old", headers={"Destination": "/logs/old"}).status, 201)
-        eventually(lambda: min(self.saved()) > MIB, "every device has compressed it")
+        sync_replicas(self.store)
+        self.assertGreater(min(self.saved()), MIB)
         self.assert_holds("old", body)
 
     def test_damage_is_repaired_with_a_compressed_copy(self) -> None:
         body = text(MIB)
         self.bucket.put_object(Key="o", Body=body)
-        eventually(lambda: all(self.saved()), "three replicas")
+        sync_replicas(self.store)
+        self.assertTrue(all(self.saved()))
         before, victim = self.saved(), blobs(self.store)[0]
         victim.write_bytes(noise(victim.stat().st_size))
         self.assertFalse(is_sound(self.store, "logs/o"))

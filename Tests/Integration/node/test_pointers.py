@@ -8,6 +8,7 @@ import shutil
 import unittest
 
 from botocore.exceptions import ClientError
+from harness.barriers import sync_replicas
 from harness.ringfort import Store, ringfort
 from harness.s3 import Bucket, connect
 from harness.uploads import Upload
@@ -91,7 +92,8 @@ class PointerTests(unittest.TestCase):
         self.swift("/coded/static?multipart-manifest=put", json.dumps([inline, {"path": "targets/coded"}]))
         names = [f"plain/{key}" for key in ("multipart", "cold-parts", "moved", "copy", "static", "nested", "dynamic")]
         names += [f"versioned/{key}" for key in ("current", "older", "deleted", "multipart", "link")] + ["coded/static"]
-        eventually(lambda: self.verify("admin")[0] == 0, "every replica is there", 60)
+        sync_replicas(self.store)
+        self.assertEqual(self.verify("admin")[0], 0)
         listed = [one["name"] for one in self.verify("admin")[1]["objects"]]
         self.assertEqual(len(listed), len(set(listed)))
 
@@ -127,7 +129,9 @@ class PointerTests(unittest.TestCase):
             "links/pinned-gone": "its symlink target AUTH_admin/links/gone is missing",
             "links/pinned-changed": "its symlink target AUTH_admin/links/changed has been replaced",
         }
-        eventually(lambda: (sums := self.verify("admin")[1]["sums"])["ok"] == sums["copies"], "every replica is there")
+        sync_replicas(self.store)
+        sums = self.verify("admin")[1]["sums"]
+        self.assertEqual(sums["ok"], sums["copies"])
         self.assertEqual(self.problems("admin/links"), wanted)
 
     def findings(self):

@@ -14,6 +14,7 @@ import time
 import botocore.exceptions
 import requests
 
+from harness.barriers import run_workers, sync_replicas
 from harness.ringfort import Client, ringfort
 from harness.s3 import Bucket, S3TestCase, connect, environment
 from clusters.test_reaper import until
@@ -62,7 +63,8 @@ class StorageClassTests(S3TestCase):
         self.assertEqual(self.get("o", Range="bytes=5-9"), body[5:10])
         self.assertEqual(self.copies(body), 2)
         self.put("plain", body := self.text(1000))
-        until(self, lambda: self.copies(body) == 3, "not on three devices")
+        sync_replicas(self.store)
+        self.assertEqual(self.copies(body), 3)
         self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="GLACIER")
 
     def test_a_deprecated_policy_takes_nothing_new(self):
@@ -82,9 +84,9 @@ class StorageClassTests(S3TestCase):
     def test_the_bytes_go_with_the_object(self):
         self.put("o", bytes(1000), **FROZEN)
         self.put("o", b"new")
-        deadline = time.monotonic() + 90
-        while self.used() != 3 and time.monotonic() < deadline:
-            time.sleep(0.5)
+        sync_replicas(self.store)
+        run_workers(self.store, "upload-sweeper")
+        sync_replicas(self.store)
         self.assertEqual(self.used(), 3)
 
     def test_copies_and_forms(self):

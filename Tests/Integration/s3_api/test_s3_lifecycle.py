@@ -10,6 +10,7 @@ from unittest import mock
 import botocore.compat
 from botocore.exceptions import ClientError
 
+from harness.barriers import run_workers
 from harness.ringfort import Store, ringfort
 from harness.s3 import Bucket, S3TestCase, connect
 from harness.uploads import Upload
@@ -83,7 +84,7 @@ class LifecycleTests(unittest.TestCase):
             bucket.delete_object(Key=key, VersionId=version)
         rules = [rule(key, Expiration={"ExpiredObjectDeleteMarker": flag}) for key, flag in goes.items()]
         bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": rules})
-        self.until(lambda: ("removed", True) in self.versions(), False)
+        run_workers(self.store, "lifecycle")
         self.assertEqual(self.versions(), [("kept", True)])
 
     def test_what_was_set_is_told(self):
@@ -141,7 +142,7 @@ class LifecycleTests(unittest.TestCase):
             }
         )
         # Nothing is due yet.
-        time.sleep(3)
+        run_workers(self.store, "lifecycle")
         self.assertEqual((len(self.keys("plain")), len(self.versions())), (5, 7))
         self.store.kill()
         self.start(noon + 2 * DAY)

@@ -14,6 +14,7 @@ import urllib.parse
 
 from botocore.exceptions import ClientError
 
+from harness.barriers import sync_replicas
 from harness.ringfort import Store, ringfort_json
 from harness.s3 import Bucket, S3TestCase, connect
 from clusters.test_reaper import until
@@ -336,6 +337,7 @@ class LeftPartTests(unittest.TestCase):
             upload.send(number, os.urandom(PART if number < 3 else 1))
         # The last one is not wanted.
         upload.complete(sorted(upload.parts.items())[:2])
+        sync_replicas(self.store)
 
     def test_parts_go_with_their_object(self):
         self.send("kept")
@@ -358,6 +360,7 @@ class LeftPartTests(unittest.TestCase):
         self.bucket.put_object(Key="o", Body=b"new")
         passing = Upload(self.bucket, "passing")
         passing.send(1, b"x")
+        sync_replicas(self.store)
         before = self.objects()
         self.bucket.delete_object(Key="passing", VersionId=passing.complete()["VersionId"])
         # The worker takes names in order.

@@ -8,6 +8,7 @@ import subprocess
 import time
 
 from cloud.test_cloud_postgresql import OnPostgreSQL
+from harness.barriers import fresh_report, run_workers
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.dashboard_client import MARKUP, Visitor
 from harness.mode import full_only
@@ -172,7 +173,8 @@ class ProtectionTests(ComputeTestCase):
         self.refused(400, "POST", "/volume/v3/types", kind("soon"), user=self.admin)
         self.admin("POST", "/volume/v3/types", kind("1h"))
         volume = self.admin.new_volume(name="ledger", volume_type="rewinds")
-        eventually(lambda: self.command("volume", "rewind", "ledger")["earliest"], "the history begins")
+        run_workers(self.store, "volume-rewind")
+        self.assertTrue(self.command("volume", "rewind", "ledger")["earliest"])
         with self.admin.export(volume) as export:
             self.assertEqual(export.io("write -P 1 0 1M", "flush"), "")
             moment = now()
@@ -190,7 +192,8 @@ class ProtectionTests(ComputeTestCase):
         )
         request = ("POST", f"/volume/v3/volumes/{volume}/os-rewind", {"rewind": {"time": moment}})
         self.assertIn(self.user.status(*request), (400, 409))
-        eventually(lambda: self.command("volume", "rewind", volume)["earliest"], "the new owner's history begins")
+        run_workers(self.store, "volume-rewind")
+        self.assertTrue(self.command("volume", "rewind", volume)["earliest"])
         self.refused(400, *request, says="outside the rewind window")
 
     def test_a_failed_schedule_shows_until_it_runs_again(self):
@@ -210,8 +213,7 @@ class ProtectionTests(ComputeTestCase):
         self.command(*add)
         self.admin.do(server, "rescue", "RESCUE")
         self.fails("vm_state rescued", "schedule", "run", "nightly")
-        doctor = ("doctor", "--data", self.store.data)
-        eventually(lambda: "nightly for tagged" in ringfort(*doctor, check=False).stdout, "doctor has it", 60, pause=1)
+        self.assertIn("nightly for tagged", fresh_report(self.store))
         page = self.visitor("admin", self.store.credentials()["ST_KEY"]).get("servers", id=server, tab="backups")
         self.assertIn("vm_state rescued", page.table("server-schedule-runs").text)
         self.admin.do(server, "unrescue")

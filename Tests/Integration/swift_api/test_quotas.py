@@ -5,6 +5,7 @@ import json
 import unittest
 
 from harness import raw
+from harness.barriers import sync_replicas
 from harness.ringfort import StoreTestCase, call
 from clusters.test_reaper import add_user, until
 from swift_api import test_archives
@@ -14,20 +15,15 @@ class QuotaTests(StoreTestCase):
     def put(self, name, size, path=None):
         return self.client("PUT", f"{path or self.container}/{name}", bytes(size)).status
 
-    def rows(self):
-        lines = call(self.store.port, "GET", "/metrics").body.splitlines()
-        return sum(float(line.split()[-1]) for line in lines if line.startswith(b"ringfort_device_rows"))
-
     def test_container(self):
         quota = {"X-Container-Meta-Quota-Bytes": "100", "X-Container-Meta-Quota-Count": "2"}
         self.assertEqual(self.client("POST", self.container, headers=quota).status, 204)
-        before = self.rows()
         self.assertEqual(self.put("a", 101), 413)
         self.assertEqual(self.put("a", 60), 201)
         self.assertEqual(self.put("b", 41), 413)
         self.assertEqual(self.put("b", 40), 201)
         # As long as each replica has missed another row, it is the count of one of them.
-        until(self, lambda: self.rows() >= before + 2 * 3, "the replicas don't agree")
+        sync_replicas(self.store)
         self.assertEqual(self.put("c", 0), 413)
         copy = self.client("COPY", f"{self.container}/a", headers={"Destination": f"{self.container[1:]}/c"})
         self.assertEqual(copy.status, 413)
