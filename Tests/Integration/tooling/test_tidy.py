@@ -1,4 +1,4 @@
-"""The checks of type sizes and of text searches in scripts/tidy, on small source trees."""
+"""The checks of type sizes and of text searches in scripts/tidy, and the files of scripts/lint, on small source trees."""
 # run.py: level=test part=store
 
 import pathlib
@@ -88,3 +88,39 @@ class TextSearchTests(TreeTestCase):
             self.problems(),
             ["Sources/A.swift:1: searches \\(column) as text", f"{self.listing}: A.swift no longer searches name"],
         )
+
+
+class LintedFileTests(TreeTestCase):
+    """The tree is a repository without any history."""
+
+    listing = "scripts/lint-exempt.txt"
+
+    def setUp(self):
+        super().setUp()
+        subprocess.run(["git", "init", "--quiet", self.root], check=True)
+        self.write(self.listing, "# A comment.\nPackage.swift\nOld.swift\n")
+        self.write("Sources/A/Old.swift", "")
+
+    def listed(self):
+        command = [sys.executable, SCRIPTS / "list-linted-files", self.root]
+        result = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, 1 if result.stderr else 0)
+        return result.stdout.splitlines() or result.stderr
+
+    def test_an_exempt_file_stays_exempt_when_it_moves(self):
+        for name in ("Sources/A/NotOld.swift", "Tests/new.py", "notes.txt", "ignored.py"):
+            self.write(name, "")
+        self.write(".gitignore", "ignored.py")
+        for name, program in ("tool", "python3"), ("shell", "bash"):
+            self.write(name, f"#!/usr/bin/env {program}\n")
+            (self.root / name).chmod(0o755)
+        (self.root / "Sources/A").rename(self.root / "Sources/B")
+        self.assertEqual(self.listed(), ["Sources/B/NotOld.swift", "Tests/new.py", "tool"])
+
+    def test_a_namesake_does_not_inherit_the_exemption(self):
+        self.write("Sources/B/Old.swift", "")
+        self.assertIn("Old.swift names Sources/A/Old.swift and Sources/B/Old.swift", self.listed())
+        self.write(self.listing, "Package.swift\nA/Old.swift\n")
+        self.assertEqual(self.listed(), ["Sources/B/Old.swift"])
+        (self.root / "Sources/A/Old.swift").unlink()
+        self.assertIn("A/Old.swift names no file", self.listed())
