@@ -1,4 +1,4 @@
-"""The checks of type sizes and of text searches in scripts/tidy, and the files of scripts/lint, on small source trees."""
+"""The checks of type sizes and text searches in scripts/tidy, and the files of scripts/lint, on small trees."""
 # run.py: level=test part=store
 
 import pathlib
