@@ -50,7 +50,7 @@ struct OwnCertificate: StoredValue, Equatable {
         guard let sealed = try? AtomicFile.read(directory.file(ClusterDirectory.certificateName), limit: maxFileBytes),
             let bytes = try? SealedBox(key: key.derive(purpose)).open(sealed, context: [])
         else { return nil }
-        return try? ValueDecoder.decode(OwnCertificate.self, from: JSONValue(parsing: bytes), named: "certificate")
+        return try? JSONValue(parsing: bytes).read(as: OwnCertificate.self)
     }
 
     func write(to directory: ClusterDirectory, key: ClusterKey) throws {

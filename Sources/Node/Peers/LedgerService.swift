@@ -111,10 +111,7 @@ package final class LedgerService: Sendable {
     private func load() {
         do {
             let lines = try AtomicFile.read(path, limit: Self.maxFileBytes)?.split(separator: 10) ?? []
-            let records = lines.compactMap { line in
-                try? ValueDecoder.decode(
-                    CredentialRecord.self, from: JSONValue(parsing: line), named: "", source: .lenientRequest)
-            }
+            let records = lines.compactMap { try? JSONValue(parsing: $0).read(as: CredentialRecord.self) }
             ledger.merge(records, now: now)
         } catch {
             logger.warning("Failed to read the credentials' last uses", metadata: ["error": "\(error)"])

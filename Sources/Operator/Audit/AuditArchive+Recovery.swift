@@ -118,7 +118,7 @@ extension AuditArchive {
         for name in try store.names(prefix: Self.chainPrefix, after: "", limit: Self.maxChains) {
             guard let sealed = try store.read(name), let plain = try? box.open(sealed, context: Array(name.utf8))
             else { continue }
-            let chain = try JSONValue(parsing: plain).auditValue(AuditChain.self)
+            let chain = try JSONValue(parsing: plain).read(as: AuditChain.self)
             chains[chain.head.chain] = chain
         }
         cache.chains.withLock { [chains] in $0 = chains }

@@ -1,5 +1,5 @@
 package import Access
-package import JSON
+import JSON
 import LocalNode
 import Synchronization
 
@@ -158,7 +158,7 @@ package struct AuditArchive: Sendable {
         }
         let json = try JSONValue(parsing: bytes[(length + 1)..<end])
         guard json["version"]?.integer == 1 else { throw CommandError("a newer version has written \(name.text)") }
-        let header = try json.auditValue(Header.self)
+        let header = try json.read(as: Header.self)
         let link = AuditLink(
             chain: name.chain, node: header.node, sequence: name.sequence,
             hash: String(decoding: bytes[..<length], as: UTF8.self), time: name.last)
@@ -233,12 +233,5 @@ package struct AuditArchive: Sendable {
         for name in try store.names(prefix: Self.horizonPrefix, after: "", limit: Self.pageSize) where name < notice {
             try store.remove(name)
         }
-    }
-}
-
-extension JSONValue {
-    /// Members that a later version has added are ignored.
-    package func auditValue<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        try ValueDecoder.decode(type, from: self, named: "audit", source: .lenientRequest)
     }
 }

@@ -34,7 +34,7 @@ package final class AuditFolder: Sendable {
         var progress = Progress()
         do {
             if let bytes = try AtomicFile.read(path + "/progress.json", limit: 1 << 16) {
-                progress = try JSONValue(parsing: bytes).auditValue(Progress.self)
+                progress = try JSONValue(parsing: bytes).read(as: Progress.self)
             }
         } catch {
             logger.error(

@@ -50,7 +50,7 @@ package struct AuditPack {
     package init(decoding bytes: [UInt8]) throws {
         let json = try JSONValue(parsing: bytes.prefix { $0 != 10 })
         guard json["version"]?.integer == 1 else { throw CommandError("a newer version has copied the audit log") }
-        let header = try json.auditValue(Header.self)
+        let header = try json.read(as: Header.self)
         var rest = bytes.drop { $0 != 10 }.dropFirst()
         for entry in header.batches {
             guard let name = BatchName(entry.name), (0...rest.count).contains(entry.length) else {

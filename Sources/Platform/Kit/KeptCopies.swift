@@ -36,7 +36,7 @@ package final class KeptCopies<Value: StoredValue>: Sendable {
         self.directory = directory
         for id in (try? DirectoryListing.names(in: directory)) ?? [] where UUIDText.isOne(id) {
             let json = try? JSONValue(parsing: AtomicFile.read("\(directory)/\(id)", limit: 32 << 20) ?? [])
-            let copy = try? ValueDecoder.decode(Copy.self, from: json ?? .null, named: id, source: .lenientRequest)
+            let copy = try? json?.read(as: Copy.self)
             copies.withLock { $0[id] = copy }
         }
     }

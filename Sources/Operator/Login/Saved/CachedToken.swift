@@ -11,7 +11,7 @@ struct CachedToken: StoredValue {
     static func read(for login: SavedLogin) -> String? {
         guard let path = LoginFolder.own?.tokenFile(login.name),
             let bytes = try? AtomicFile.read(path, limit: maxFileBytes),
-            let cached: CachedToken = try? JSONValue(parsing: bytes).decoded()
+            let cached: CachedToken = try? JSONValue(parsing: bytes).read()
         else { return nil }
         return cached.credentialID == login.credential?.id ? cached.token : nil
     }

@@ -70,9 +70,7 @@ struct DatabaseKeys: Sendable {
     var isStrict: Bool { json(Name.config)["synchronous_mode_strict"] == true }
     var lifetime: Int? { json(Name.config)["ttl"]?.integer }
 
-    var upgrade: Upgrade? {
-        try? ValueDecoder.decode(Upgrade.self, from: json(Name.upgrade), named: "upgrade", source: .lenientRequest)
-    }
+    var upgrade: Upgrade? { try? json(Name.upgrade).read(as: Upgrade.self) }
 
     /// Patroni's word for what a member's PostgreSQL does; `nil` if its Patroni is down.
     func state(of member: String) -> String? { json(Name.member(member))["state"]?.string }

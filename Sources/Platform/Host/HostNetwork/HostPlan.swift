@@ -123,9 +123,8 @@ package struct HostPlan: Equatable, Sendable {
             peers: (json["peers"]?.array ?? []).compactMap { IPAddress($0.string ?? "")?.description },
             greKeys: Dictionary(keys) { $1 },
             networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
-        ovnMembers = (json["ovn_members"]?.array ?? []).compactMap {
-            try? ValueDecoder.decode(OVNMember.self, from: $0, named: "member", source: .lenientRequest)
-        }.filter { IPAddress($0.address) != nil }
+        ovnMembers = (json["ovn_members"]?.array ?? []).compactMap { try? $0.read(as: OVNMember.self) }
+            .filter { IPAddress($0.address) != nil }
         for port in json["watched_ports"]?.members ?? [] where UUIDText.isOne(port.name) {
             watchedPorts[port.name] = port.value.string.flatMap { MACAddress($0) }
         }

@@ -71,9 +71,7 @@ package struct BackupArchive: Sendable {
         guard json?["version"]?.integer ?? 0 <= Manifest.currentVersion else {
             throw Failure(description: "the backup \(name) is of a later version of Ringfort")
         }
-        guard let json,
-            let manifest = try? ValueDecoder.decode(Manifest.self, from: json, named: "", source: .lenientRequest)
-        else { throw Self.damaged(name) }
+        guard let manifest = try? json?.read(as: Manifest.self) else { throw Self.damaged(name) }
         return manifest
     }
 

@@ -72,8 +72,7 @@ package struct OffsiteArchive: Sendable {
         guard json["version"]?.integer ?? 0 <= Manifest.currentVersion else {
             throw BackupError.refused("The cloud's backup \(entry.name) is of a later version of Ringfort.")
         }
-        guard let manifest = try? ValueDecoder.decode(Manifest.self, from: json, named: "", source: .lenientRequest)
-        else { throw damaged }
+        guard let manifest = try? json.read(as: Manifest.self) else { throw damaged }
         return manifest
     }
 

@@ -59,7 +59,7 @@ package struct RecoveryRecord: StoredValue {
         guard json["version"]?.integer == currentVersion else {
             throw BackupArchive.Failure(description: "a later version of Ringfort has begun a recovery on this cloud")
         }
-        return try ValueDecoder.decode(Self.self, from: json, named: "recovery", source: .lenientRequest)
+        return try json.read(as: Self.self)
     }
 
     package func write(to archive: BackupArchive) throws {

@@ -49,8 +49,7 @@ package struct AlertsPart: CopyPart {
     {
         var (added, notes): ([AlertChannel], [RecoveryPlan.Note]) = ([], [])
         for record in try copy.records() {
-            let channel = try ValueDecoder.decode(
-                AlertChannel.self, from: record, named: "channel", source: .lenientRequest)
+            let channel = try record.read(as: AlertChannel.self)
             func note(_ outcome: RecoveryPlan.Note.Outcome, _ detail: String) {
                 notes.append(RecoveryPlan.Note(outcome, "alert channel", name: channel.name, detail))
             }

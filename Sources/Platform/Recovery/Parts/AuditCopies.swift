@@ -133,7 +133,7 @@ package final class AuditCopies: CopyPart {
 
     /// An earlier cloud counts only if the later ones have not copied all that it had.
     private func sources(of copy: PartCopy, in objects: PartObjects) throws -> [Source] {
-        let clouds = try copy.records().first.map { try $0.auditValue(Record.self).clouds } ?? [copy.cloud]
+        let clouds = try copy.records().first.map { try $0.read(as: Record.self).clouds } ?? [copy.cloud]
         let all = try Self.packs(in: objects)
         var sources: [Source] = []
         for cloud in clouds {

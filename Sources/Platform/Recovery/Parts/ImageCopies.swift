@@ -171,7 +171,7 @@ package final class ImageCopies: CopyPart {
 
     package func prepare(_ copy: PartCopy, _ recovery: Recovery) throws {
         guard let json = try copy.records().first else { return }
-        let record = try ValueDecoder.decode(Record.self, from: json, named: name, source: .lenientRequest)
+        let record = try json.read(as: Record.self)
         let pieces = try ImagePieces(at: RemoteEndpoint(recovery.request.endpoint), pieceSize: pieceSize)
         recovery.images.stores = contents.stores
         recovery.images.formerStores = record.stores

@@ -34,7 +34,8 @@ package struct LedgerPart: CopyPart {
         let text = try AtomicFile.read(node.directory.file("credential-ledger.jsonl"), limit: Self.maxFileBytes) ?? []
         for line in text.split(separator: UInt8(ascii: "\n")) {
             // As in the node, a damaged line is skipped. Tokens and sessions end with the cluster's key.
-            guard let json = try? JSONValue(parsing: line), let record = try? Self.record(json), !record.isTemporary
+            guard let json = try? JSONValue(parsing: line), let record = try? json.read(as: CredentialRecord.self),
+                !record.isTemporary
             else { continue }
             try write(json)
         }
@@ -75,15 +76,11 @@ package struct LedgerPart: CopyPart {
             }
             try copy.forEach { json in
                 guard recovery.request.projects?.contains(json["project"]?.string ?? "") ?? true else { return }
-                pending.append(try Self.record(recovery.applyingRenames(to: json)))
+                pending.append(try recovery.applyingRenames(to: json).read())
                 if pending.count >= Self.recordsPerBatch { try flush() }
             }
             try flush()
         }
         return []
-    }
-
-    private static func record(_ json: JSONValue) throws -> CredentialRecord {
-        try ValueDecoder.decode(CredentialRecord.self, from: json, named: "credential", source: .lenientRequest)
     }
 }

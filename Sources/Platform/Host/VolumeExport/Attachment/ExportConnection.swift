@@ -46,8 +46,7 @@ final class ExportConnection {
         guard (try? receive(timeoutSeconds: greetingSeconds)) == Self.greeting, send(request.stored.encoded),
             let packet = try receive(timeoutSeconds: responseSeconds)
         else { return nil }
-        return try ValueDecoder.decode(
-            ExportResponse.self, from: JSONValue(parsing: packet), named: "response", source: .lenientRequest)
+        return try JSONValue(parsing: packet).read(as: ExportResponse.self)
     }
 
     /// Serves the connection's request. What `handle` throws becomes the response's failure.
@@ -55,9 +54,7 @@ final class ExportConnection {
         guard send(Self.greeting), let packet = try? receive(timeoutSeconds: Self.requestTimeoutSeconds) else { return }
         let response: ExportResponse
         do {
-            response = try handle(
-                ValueDecoder.decode(
-                    ExportRequest.self, from: JSONValue(parsing: packet), named: "request", source: .lenientRequest))
+            response = try handle(JSONValue(parsing: packet).read(as: ExportRequest.self))
         } catch {
             response = ExportResponse(failure: (error as? Fault)?.message ?? "\(error)")
         }
