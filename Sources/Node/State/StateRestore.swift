@@ -149,7 +149,8 @@ package struct StateRestore {
         }
         try addCredentialKeys(among: files)
         // Services that have run on files meanwhile stay there, because PostgreSQL lacks what they have written.
-        if let database = try options["cloud_database"] as String?, try MemberFile.open(directory)?.cloudDatabase == nil,
+        if let database = try options["cloud_database"] as String?,
+            try MemberFile.open(directory)?.cloudDatabase == nil,
             !ClusterDirectory.isRegularFile(directory.file("cloud/identity.db"))
         {
             try replacement.keep("member.json")

@@ -76,7 +76,8 @@ extension ClusterIdentity {
     }
 
     /// `nil` if none of the keys opens them.
-    static func unwrapKeys(in object: JSONObject, with keys: [ClusterKey]) throws -> (key: [UInt8], former: [[UInt8]])? {
+    static func unwrapKeys(in object: JSONObject, with keys: [ClusterKey]) throws -> (key: [UInt8], former: [[UInt8]])?
+    {
         let boxes = try [object.hex("wrapped_key"), object.hex("recoverable_key")]
         guard let key = keys.flatMap({ key in boxes.compactMap { unwrap($0, with: key) } }).first,
             let former = unwrap(try object.hex("wrapped_former_keys"), with: ClusterKey(secret: key))

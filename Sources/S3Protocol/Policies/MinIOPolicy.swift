@@ -61,8 +61,7 @@ package enum MinIOPolicy {
         ("DeleteObjectTagging", "DeleteObjectVersionTagging"),
     ]
 
-    private static func translate(_ text: [UInt8], id: JSONValue?, _ change: (inout MinIOFields) -> Void) -> [UInt8]
-    {
+    private static func translate(_ text: [UInt8], id: JSONValue?, _ change: (inout MinIOFields) -> Void) -> [UInt8] {
         guard JSONValue.compacted(text).count <= BucketPolicy.limit, let json = try? JSONValue(document: text),
             var document = MinIOFields(json)
         else { return text }

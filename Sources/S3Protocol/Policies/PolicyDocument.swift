@@ -81,7 +81,9 @@ struct PolicyDocument: Sendable {
         for element in elements {
             guard case .object(let members) = element else { throw BucketPolicy.malformed("A statement is an object") }
             let statement = PolicyStatement.Members(members: members)
-            if hasNames, case .string(let name) = statement["Sid"], !name.isEmpty, !names.insert(Array(name.utf8)).inserted {
+            if hasNames, case .string(let name) = statement["Sid"], !name.isEmpty,
+                !names.insert(Array(name.utf8)).inserted
+            {
                 throw BucketPolicy.malformed("Statement IDs (SID) in a single policy must be unique")
             }
             statements.append(try parse(statement))

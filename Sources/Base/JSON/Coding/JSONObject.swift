@@ -29,8 +29,9 @@ package struct JSONObject: Decodable {
         get throws {
             let member = value[name]
             do {
-                return try ValueDecoder.decode(Value.self, from: member ?? .null, named: path(of: name), source: .stored)
-            } catch where member == nil {
+                return try ValueDecoder.decode(
+                    Value.self, from: member ?? .null, named: path(of: name), source: .stored)
+            } catch  where member == nil {
                 throw InvalidValue(at: path(of: name), "is missing")
             }
         }

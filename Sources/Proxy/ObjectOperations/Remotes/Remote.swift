@@ -111,7 +111,8 @@ package struct Remote: Equatable, Sendable {
         for (setting, value) in settings where setting.hasPrefix(settingPrefix) {
             let name = String(setting.dropFirst(settingPrefix.count))
             do { remotes[name] = try Remote(name: name, stored: JSONValue(parsing: value.utf8)) } catch {
-                throw error as? SettingError ?? SettingError("\(setting) is not valid: \(error). Use `ringfort remote add`")
+                throw error as? SettingError
+                    ?? SettingError("\(setting) is not valid: \(error). Use `ringfort remote add`")
             }
         }
         return remotes
