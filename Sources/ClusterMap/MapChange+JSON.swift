@@ -100,6 +100,22 @@ extension MapChange: Decodable {
     }
 }
 
+extension MapChange {
+    /// What `json` or `json(checkedAt:)` has written.
+    package struct Request {
+        package let change: MapChange
+        package let checked: Int?
+
+        package init(_ bytes: [UInt8]) throws(MapRefusal) {
+            do {
+                let json = try JSONValue(parsing: bytes)
+                change = try json.read()
+                checked = try json.read(as: JSONObject.self)["checked"]
+            } catch { throw MapRefusal("this version does not support the change: \(error)") }
+        }
+    }
+}
+
 extension NewDevice: Decodable {
     var json: JSONValue { JSONValue(fields: ["name": name, "path": path, "weight": weight]).merging(disk.json) }
 

@@ -67,10 +67,11 @@ package struct MapPolicy: Decodable, Equatable, Sendable {
         let consistency: String = try object["consistency", where: allowed.contains]
         try self.init(
             name: object["name", where: MapNode.isName],
-            aliases: object["aliases", where: { $0.count < ClusterMap.Limit.policies && $0.allSatisfy(MapNode.isName) }],
+            aliases: object["aliases", where: { $0.allSatisfy(MapNode.isName) }],
             isDefault: object["default", default: false], isDeprecated: object["deprecated", default: false],
             isEventual: consistency == Self.eventual, erasure: erasure, compression: object["compression"],
             deviceClass: object["class"])
+        guard aliases.count < ClusterMap.Limit.policies else { throw object.invalid("aliases") }
         isRemoved = try object["removed", default: false]
         targetReplicas = try object["target_replicas", where: { ReplicaGrowth.range.contains($0 ?? 1) }]
     }

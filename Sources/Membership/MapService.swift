@@ -315,14 +315,8 @@ package final class MapService: Sendable {
         case .changeMap(let change):
             let bytes = Array(change.readableBytesView)
             blocking(changes, call) { service in
-                let change: MapChange
-                let checked: Int?
-                do {
-                    let json = try JSONValue(parsing: bytes)
-                    change = try json.read()
-                    checked = try json.read(as: JSONObject.self)["checked"]
-                } catch { throw MapRefusal("this version does not support the change: \(error)") }
-                let result = try MapChanger(service).change(change, checked: checked)
+                let request = try MapChange.Request(bytes)
+                let result = try MapChanger(service).change(request.change, checked: request.checked)
                 return .mapChanged(ByteBuffer(bytes: result.json.encoded))
             }
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,

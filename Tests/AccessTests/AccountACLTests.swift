@@ -55,11 +55,11 @@ import Testing
         "\"a", "\"\\u12\"", "\"\\ud800x\"", "{\"a\":1,}", "[1 2]", "tru", "01x", "", "{\"a\" 1}", "\"\u{1}\"",
     ])
     func jsonRefuses(_ text: String) {
-        #expect((try? JSONValue(document: Array(text.utf8))) == nil)
+        #expect((try? JSONDocument.parse(Array(text.utf8))) == nil)
     }
 
     @Test func jsonReads() throws {
-        let parsed = try JSONValue(document: Array(#"[null,true,false,-1.5,"\b\f\n\r\t\/",{"a":2}]"#.utf8))
+        let parsed = try JSONDocument.parse(Array(#"[null,true,false,-1.5,"\b\f\n\r\t\/",{"a":2}]"#.utf8))
         let expected: [JSONValue] = [
             .null, .bool(true), .bool(false), .number(-1.5), .string("\u{8}\u{C}\n\r\t/"),
             .object([JSONMember("a", .integer(2))]),

@@ -1,4 +1,3 @@
-import JSON
 import Testing
 
 @testable import Access
@@ -34,7 +33,7 @@ import Testing
             if let acl = try? AccountACL(parsing: text) {
                 #expect((try? AccountACL(parsing: acl.text))?.text == acl.text, "seed \(seed)")
             }
-            _ = try? JSONValue(document: text)
+            _ = try? JSONDocument.parse(text)
             _ = try? UserFile(parsing: text, clusterKey: clusterKey)
             var users = UserFile(clusterKey: clusterKey)
             _ = try? users.merge(text)

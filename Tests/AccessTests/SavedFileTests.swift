@@ -6,7 +6,7 @@ import Testing
 /// JSON, PEM and ACLs as people save and type them.
 @Suite struct SavedFileTests {
     private func jsonProblem(_ text: String) -> String? {
-        do { _ = try JSONValue(document: Array(text.utf8)) } catch { return error.description }
+        do { _ = try JSONDocument.parse(Array(text.utf8)) } catch { return error.description }
         return nil
     }
 
@@ -24,7 +24,7 @@ import Testing
         for file in [Array(text.utf8), Array(("\u{FEFF}" + text).utf8), littleEndian, bigEndian] {
             #expect(SavedText.utf8(file) == Array(text.utf8))
         }
-        #expect((try? JSONValue(document: Array(littleEndian.dropLast()))) == nil)
+        #expect((try? JSONDocument.parse(Array(littleEndian.dropLast()))) == nil)
     }
 
     @Test(arguments: [
@@ -44,7 +44,7 @@ import Testing
 
     @Test(arguments: ["012345678901", "1.10", "+1", ".5", "1.", "1e999", "-0", "12", "1.5"])
     func numbersKeepTheirText(_ text: String) throws {
-        let value = try JSONValue(document: Array(text.utf8))
+        let value = try JSONDocument.parse(Array(text.utf8))
         #expect(value.string ?? value.text == text)
     }
 
@@ -55,7 +55,7 @@ import Testing
 
     @Test func compactingKeepsStrings() {
         let text = #"{ "a b" : [ "c \" d\\" , 1 ] }"# + "\r\n"
-        #expect(JSONValue.compacted(Array(text.utf8)) == Array(#"{"a b":["c \" d\\",1]}"#.utf8))
+        #expect(JSONDocument.compacted(Array(text.utf8)) == Array(#"{"a b":["c \" d\\",1]}"#.utf8))
     }
 
     @Test func pemIsNormalized() {

@@ -19,9 +19,9 @@ func json(_ input: [UInt8]) {
         }()
         check(elements == value?.array, "an array is the same when it is read element by element")
     }
-    if let document = try? JSONValue(document: input) {
-        let compacted = JSONValue.compacted(SavedText.utf8(input))
-        check((try? JSONValue(document: compacted)) == document, "compacting changes no value")
+    if let document = try? JSONDocument.parse(input) {
+        let compacted = JSONDocument.compacted(SavedText.utf8(input))
+        check((try? JSONDocument.parse(compacted)) == document, "compacting changes no value")
     }
 }
 

@@ -29,7 +29,7 @@ package struct AccountACL: Sendable, Equatable {
         let bytes = Array(value)
         if bytes.isEmpty { return }
         guard bytes.count <= Self.maximumLength,
-            case .object(let members)? = try? JSONValue(document: bytes, allowsRepeatedKeys: true)
+            case .object(let members)? = try? JSONDocument.parse(bytes, allowsRepeatedKeys: true)
         else {
             throw Self.invalid("Syntax error in input ('\(String(decoding: bytes, as: UTF8.self))')", bytes)
         }

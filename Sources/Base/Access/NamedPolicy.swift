@@ -1,5 +1,3 @@
-import JSON
-
 /// What the owner of an account lets one of its users do through the S3 API, or forbids him: a document under a name.
 ///
 /// Source: AWS Identity and Access Management User Guide, "Inline policies".
@@ -23,7 +21,7 @@ package struct NamedPolicy: Equatable, Sendable {
     /// Returns a document in UTF-8. As in AWS, white space does not count toward the limit, so a long one loses it.
     package static func storedText(_ document: [UInt8]) -> [UInt8] {
         let text = SavedText.utf8(document)
-        return text.count > verbatimLimit ? JSONValue.compacted(text) : text
+        return text.count > verbatimLimit ? JSONDocument.compacted(text) : text
     }
 
     /// `policy read-photos eyJWZXJz…`
@@ -173,7 +171,7 @@ extension UserFile.User {
         }
         if inlinePolicyBytes > NamedPolicy.verbatimLimit {
             policies = policies.map {
-                NamedPolicy(name: $0.name, document: JSONValue.compacted($0.document))
+                NamedPolicy(name: $0.name, document: JSONDocument.compacted($0.document))
             }
         }
         guard inlinePolicyBytes <= NamedPolicy.limit else { throw .tooManyPolicies }

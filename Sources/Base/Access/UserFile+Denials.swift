@@ -13,7 +13,7 @@ extension UserFile {
 extension NamedPolicy {
     /// A policy that cannot be read may deny anything.
     fileprivate var mayDeny: Bool {
-        (try? JSONValue(document: document, allowsRepeatedKeys: true)).map(Self.hasDenial) ?? true
+        (try? JSONDocument.parse(document, allowsRepeatedKeys: true)).map(Self.hasDenial) ?? true
     }
 
     private static func hasDenial(in document: JSONValue) -> Bool {

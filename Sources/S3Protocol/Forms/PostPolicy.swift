@@ -38,7 +38,7 @@ package struct PostPolicy: Equatable, Sendable {
     /// - Throws: `InvalidPolicyDocument`
     package init(base64 text: [UInt8]) throws(S3Error) {
         guard text.count <= PostForm.limit, let bytes = ByteText.bytes(base64: text),
-            let document = try? JSONValue(document: bytes), case .object = document
+            let document = try? JSONDocument.parse(bytes), case .object = document
         else { throw Self.invalid("Invalid JSON.") }
         guard let date = document["expiration"]?.string.map({ Array($0.utf8) }) else {
             throw Self.invalid("Policy missing expiration.")

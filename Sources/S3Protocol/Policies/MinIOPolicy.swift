@@ -62,7 +62,7 @@ package enum MinIOPolicy {
     ]
 
     private static func translate(_ text: [UInt8], id: JSONValue?, _ change: (inout MinIOFields) -> Void) -> [UInt8] {
-        guard JSONValue.compacted(text).count <= BucketPolicy.limit, let json = try? JSONValue(document: text),
+        guard JSONDocument.compacted(text).count <= BucketPolicy.limit, let json = try? JSONDocument.parse(text),
             var document = MinIOFields(json)
         else { return text }
         if document["Version"] == .string("") { document["Version"] = nil }

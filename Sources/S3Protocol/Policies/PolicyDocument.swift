@@ -30,16 +30,18 @@ struct PolicyDocument: Sendable {
         _ text: [UInt8], hasNames: Bool = false, parse: (PolicyStatement.Members) throws(S3Error) -> PolicyStatement
     ) throws(S3Error) {
         let json: JSONValue
-        do { json = try JSONValue(document: text, allowsRepeatedKeys: true) } catch {
+        do { json = try JSONDocument.parse(text, allowsRepeatedKeys: true) } catch {
             throw BucketPolicy.malformed("Policies must be valid JSON: \(error)")
         }
         guard case .object(let members) = json else { throw BucketPolicy.malformed("A policy must be a JSON object") }
-        let repeats = json.maxKeyOccurrences - 1
-        statements = try Self.statements(repeats > 0 ? json.keeping(occurrence: repeats) : json, hasNames, parse)
+        let repeats = JSONDocument.maxKeyOccurrences(in: json) - 1
+        let last = repeats > 0 ? JSONDocument.keeping(occurrence: repeats, in: json) : json
+        statements = try Self.statements(last, hasNames, parse)
         if repeats > 0 {
-            do { _ = try JSONValue(document: text) } catch { problem = "Invalid policy: \(error)" }
+            do { _ = try JSONDocument.parse(text) } catch { problem = "Invalid policy: \(error)" }
             for index in 0..<min(repeats, Self.maxOtherReadings) {
-                otherReadings.append((try? Self.statements(json.keeping(occurrence: index), hasNames, parse)) ?? [])
+                let reading = JSONDocument.keeping(occurrence: index, in: json)
+                otherReadings.append((try? Self.statements(reading, hasNames, parse)) ?? [])
             }
             if repeats > Self.maxOtherReadings { otherReadings.append([]) }
         }
@@ -94,7 +96,7 @@ struct PolicyDocument: Sendable {
     /// Returns the text in UTF-8 without a byte order mark, and without white space if it is too long otherwise.
     static func fitted(_ text: [UInt8], into limit: Int) -> [UInt8] {
         let text = SavedText.utf8(text)
-        return text.count <= limit ? text : JSONValue.compacted(text)
+        return text.count <= limit ? text : JSONDocument.compacted(text)
     }
 
     func judge(_ question: PolicyQuestion) -> PolicyVerdict {

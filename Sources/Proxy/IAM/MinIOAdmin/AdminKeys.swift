@@ -188,7 +188,7 @@ struct AdminKeyChange: Sendable {
         guard let value, value != .null else { return nil }
         let blanks: [JSONValue] = [.null, .string(""), .array([])]
         if case .object(let members) = value, members.allSatisfy({ blanks.contains($0.value) }) { return [] }
-        let given = JSONValue.compacted(value.encoded)
+        let given = JSONDocument.compacted(value.encoded)
         let document = MinIOPolicy.translate(userPolicy: given)
         guard given.count <= AccessKeyTerms.maxPolicyBytes, document.count <= NamedPolicy.limit else {
             throw IAMError.badArgument("A key's policy has at most \(AccessKeyTerms.maxPolicyBytes) bytes.")

@@ -1,8 +1,8 @@
 package import JSON
 
-// Small documents that people write, such as a policy or an ACL. Depth is limited; length is the caller's.
-extension JSONValue {
-    fileprivate static let maxDocumentDepth = 8
+/// Small documents that people write, such as a policy or an ACL. Depth is limited; length is the caller's.
+package enum JSONDocument {
+    fileprivate static let maximumDepth = 8
 
     /// Where a text stops being JSON, and why.
     package struct Malformed: Error, Equatable, CustomStringConvertible {
@@ -10,17 +10,17 @@ extension JSONValue {
     }
 
     /// Parses one JSON document in UTF-8 or, after a byte order mark, UTF-16.
-    package init(document bytes: [UInt8], allowsRepeatedKeys: Bool = false) throws(Malformed) {
+    package static func parse(_ bytes: [UInt8], allowsRepeatedKeys: Bool = false) throws(Malformed) -> JSONValue {
         let text = SavedText.utf8(bytes)
-        var parser = JSONParser(bytes: text, depthLimit: Self.maxDocumentDepth - 1)
+        var parser = JSONParser(bytes: text, depthLimit: Self.maximumDepth - 1)
         parser.allowsRepeatedNames = allowsRepeatedKeys
         // Stored policies may have them.
         parser.allowsLooseNumbers = true
-        do { self = try parser.document() } catch { throw Malformed(error, in: text) }
+        do { return try parser.document() } catch { throw Malformed(error, in: text) }
     }
 }
 
-extension JSONValue.Malformed {
+extension JSONDocument.Malformed {
     /// Words an error for the person who typed the text, with its line and column.
     fileprivate init(_ error: JSONError, in text: [UInt8]) {
         let (reason, offset) = Self.trailingComma(at: error, in: text) ?? Self.cause(of: error, in: text)
@@ -33,7 +33,7 @@ extension JSONValue.Malformed {
         return switch error.kind {
         case .nestedTooDeeply:
             (
-                "values are nested more than \(JSONValue.maxDocumentDepth) deep",
+                "values are nested more than \(JSONDocument.maximumDepth) deep",
                 text[offset...].drop(while: isBlank).startIndex
             )
         case .tooManyValues: (error.reason, offset)

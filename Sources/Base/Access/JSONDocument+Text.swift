@@ -1,6 +1,6 @@
 package import JSON
 
-extension JSONValue {
+extension JSONDocument {
     /// Removes the white space between the tokens of a JSON text. AWS does not count it toward the size of a policy.
     package static func compacted(_ text: [UInt8]) -> [UInt8] {
         var (isInString, isEscaped) = (false, false)
@@ -19,29 +19,29 @@ extension JSONValue {
     }
 
     /// The highest number of times that one key occurs in one object; 1 if no key is repeated.
-    package var maxKeyOccurrences: Int {
-        switch self {
+    package static func maxKeyOccurrences(in document: JSONValue) -> Int {
+        switch document {
         case .null, .bool, .integer, .number, .string: return 1
-        case .array(let elements): return elements.reduce(1) { max($0, $1.maxKeyOccurrences) }
+        case .array(let elements): return elements.reduce(1) { max($0, maxKeyOccurrences(in: $1)) }
         case .object(let members):
             var counts: [[UInt8]: Int] = [:]
             for member in members { counts[member.key, default: 0] += 1 }
-            return members.reduce(counts.values.max() ?? 1) { max($0, $1.value.maxKeyOccurrences) }
+            return members.reduce(counts.values.max() ?? 1) { max($0, maxKeyOccurrences(in: $1.value)) }
         }
     }
 
     /// Returns the document with one value for each repeated key: the one at `index`, or the last if there are fewer.
-    package func keeping(occurrence index: Int) -> JSONValue {
-        switch self {
-        case .null, .bool, .integer, .number, .string: return self
-        case .array(let elements): return .array(elements.map { $0.keeping(occurrence: index) })
+    package static func keeping(occurrence index: Int, in document: JSONValue) -> JSONValue {
+        switch document {
+        case .null, .bool, .integer, .number, .string: return document
+        case .array(let elements): return .array(elements.map { keeping(occurrence: index, in: $0) })
         case .object(let members):
             var values: [[UInt8]: [JSONValue]] = [:]
             for member in members { values[member.key, default: []].append(member.value) }
             var kept: [JSONMember] = []
             for member in members {
                 guard let all = values.removeValue(forKey: member.key) else { continue }
-                kept.append(JSONMember(member.name, all[min(index, all.count - 1)].keeping(occurrence: index)))
+                kept.append(JSONMember(member.name, keeping(occurrence: index, in: all[min(index, all.count - 1)])))
             }
             return .object(kept)
         }
