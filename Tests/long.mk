@@ -60,15 +60,14 @@ planted-cloud:
 	python3 -B Tests/Simulate/planted_cloud.py $(ARGS)
 
 # A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default 1.0.0.
-# Then two tests of what only the first release's program does.
+# Then today's program opens documents that only the first release accepted.
 PREVIOUS ?= 27c2cfc9
 upgrade: release
 	scripts/install-dependencies test
 	previous=$$(scripts/build-previous $(PREVIOUS)) && cd Tests/Integration && \
 		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_upgrade
 	previous=$$(scripts/build-previous 948b7b5) && cd Tests/Integration && \
-		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest s3_api.test_s3_documents.StoredDocumentTests \
-		access.test_iam_web_identity.UpgradeTests
+		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest s3_api.test_s3_documents.StoredDocumentTests
 
 # Another commit's program and today's get the same requests. `make same-responses PREVIOUS=COMMIT`; by default HEAD's parent.
 same-responses: build-program

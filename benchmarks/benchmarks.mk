@@ -112,7 +112,7 @@ bench-builds: release build-program
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/S3Peers/builds.py $(ARGS)
 
-# The CPU time of small requests, against the program of another commit. `make bench-previous PREVIOUS=646bfce8`.
+# The CPU time of small requests, against the program of another commit. `make bench-previous PREVIOUS=27c2cfc9`.
 bench-previous: release
 	scripts/install-dependencies test
 	previous=$$(scripts/build-previous $(PREVIOUS) $(RELEASE)) && \

@@ -8,7 +8,7 @@ package struct NodeCondition: Equatable, Sendable {
     }
 
     let phase: Phase
-    /// The ids of the nodes that it cannot reach. An earlier release reports none.
+    /// The ids of the nodes that it cannot reach.
     let unreached: Set<String>
     let ringsVersion: UInt64
     /// Device ids.

@@ -88,7 +88,7 @@ package final class ContainerServer: StorageHandler {
         let standing = log.standing(table.kind.space, table.hash)
         let isBehind = standing != .full
         guard isBehind || log.mayLackRows else { return false }
-        if needsMajority, call.callerVersion >= .version12, isNewOfTwo(table, standing) { return false }
+        if needsMajority, isNewOfTwo(table, standing) { return false }
         let reason =
             isBehind
             ? "the device is behind in this partition, or it is not its own"

@@ -94,7 +94,7 @@ package final class StorageServices: Sendable {
             workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
-            listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate
+            listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
         ) {
             self.listeners = listeners
             self.isSuspended = isSuspended

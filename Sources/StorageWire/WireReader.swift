@@ -8,6 +8,8 @@ package enum WireError: Error, Equatable, Sendable {
     case unsupported(String)
     /// The peer speaks another version or does not hold the cluster's key.
     case refused(String)
+    /// The newest version that the peer speaks is older than ours.
+    case outdated(WireVersion)
     /// The peer belongs to the cluster, but has this id instead of the expected one.
     case otherNode(String)
     /// No connection, or it broke before the answer came.

@@ -4,7 +4,6 @@ import Testing
 
 @testable import Diagnostics
 
-
 struct NodeDiagnosisTests {
     private var nodes = ["a", "b", "c"].map { name in
         NodeView(
@@ -22,6 +21,13 @@ struct NodeDiagnosisTests {
         #expect(messages == ["Node b is unreachable from a: port 1 of b.test leads to node c."])
         nodes[1].otherNode = "id-c"
         #expect(messages.isEmpty)
+    }
+
+    @Test mutating func programsThatSeveralNodesRejectAreOneProblem() {
+        reports["a"]?.outdatedPeers = ["10.0.0.7"]
+        reports["b"]?.outdatedPeers = ["10.0.0.7", "10.0.0.3"]
+        #expect(messages.count == 1)
+        #expect(messages.first?.hasSuffix("before 1.0 was rejected from 10.0.0.3, 10.0.0.7.") == true)
     }
 
     @Test mutating func nodesWithDifferentCoordinatorsShareNoLimits() {

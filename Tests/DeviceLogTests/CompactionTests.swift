@@ -387,8 +387,8 @@ struct CompactionTests {
         #expect(log.put(1, at: 5).isStored)
         #expect(log.put(1, at: 5).isStored)
         let conditional = Write.put(
-            key(1), timestamp: 9, metadata: bytes(""), body: .inline(bytes("")), condition: .ifAbsent)
-        #expect(log.perform(conditional) == .conditionFailed(newest: 5))
+            key(1), timestamp: 9, metadata: bytes(""), body: .inline(bytes("")), condition: .reserved)
+        #expect(log.perform(conditional) == .conditionFailed(newest: 9))
         #expect(
             log.perform(.updateMetadata(key(1), timestamp: 6, baseDataTimestamp: 4, metadata: bytes("")))
                 == .baseMismatch(newest: 5))

@@ -60,9 +60,7 @@ struct EvictionTests {
         )
         #expect(restore(log, 1, at: 10, data: 10, "again").isStored)
         #expect(log.perform(.evict(key(1), timestamp: 10)).isStored)
-        let absent = Write.put(
-            key(1), timestamp: 12, metadata: bytes("m"), body: .inline(bytes("new")), condition: .ifAbsent)
-        #expect(log.perform(absent).isStored)
+        #expect(log.put(1, at: 12, "new").isStored)
         for _ in 0..<2 {
             #expect(try log.text(1) == "new")
             log = try rebuilt(log)

@@ -36,7 +36,7 @@ def literals(*globs, like=b""):
 
 
 def golden_wire(*kinds):
-    lines = map(str.split, (ROOT / "Tests/Fixtures/wire-2.txt").read_text().splitlines())
+    lines = map(str.split, (ROOT / "Tests/Fixtures/wire-12.txt").read_text().splitlines())
     return [bytes.fromhex(words[-1]) for words in lines if words[0] in kinds]
 
 

@@ -16,7 +16,7 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case short
     /// Weights change.
     case rings
-    /// Some nodes have the program of before.
+    /// The upgrade from the previous release is not finished.
     case upgrades
     /// One fault at a time, which nobody may notice.
     case sparing

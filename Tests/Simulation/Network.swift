@@ -34,8 +34,6 @@ final class Network {
     struct Host {
         var loop: SimulatedLoop
         var handler: any StorageHandler
-        /// The newest that its program speaks.
-        var version: WireVersion
         /// When it began.
         var start: UInt64
     }
@@ -156,11 +154,6 @@ final class Network {
         return nil
     }
 
-    /// What both ends of a way speak.
-    fileprivate func version(of way: Way) -> WireVersion {
-        min(nodes[way.from]?.version ?? .version2, nodes[way.to]?.version ?? .version2)
-    }
-
     // MARK: Messages
 
     /// The connection of a way, if it can be used now. One that is broken is tried again in the background until it stands.
@@ -215,8 +208,7 @@ final class Network {
         let pause = world.microseconds(Self.latency)
         let longest = max(pause, world.chance(0.5) ? min(allowance, 10 * pause) : allowance)
         world.after(UInt64.random(in: pause...longest, using: &world.random), in: life) { [self] in
-            guard repeats, isReachable(way), let host = nodes[way.to], request.minimumVersion <= version(of: way)
-            else { return }
+            guard repeats, isReachable(way), let host = nodes[way.to] else { return }
             let deadline = world.now + allowance
             let end = ServingEnd(host.loop, deadline: .uptimeNanoseconds(deadline), mayContinue: false) { _, _ in }
             world.goOn(in: host.loop.life, on: host.loop) { end.take(request, deadline: deadline, host.handler) }
@@ -302,11 +294,6 @@ final class Peer: StorageNode, @unchecked Sendable {
             network, mayContinue: request.mayContinue, allowance: deadline - eventLoop.now, receiver, tag)
         guard let link = network.link(way) else {
             call.finish(StorageFailure(.unreachable, "the node is away"))
-            return call
-        }
-        let version = network.version(of: way)
-        guard request.minimumVersion <= version else {
-            call.finish(StorageFailure(.unsupported, "peer speaks version \(version), not \(request.minimumVersion)"))
             return call
         }
         call.begin(request, on: link)

@@ -39,7 +39,7 @@ extension Simulation {
         var encodes: Bool
         /// Some requests arrive twice.
         var repeats: Bool
-        /// Some nodes begin with a program of before, and get the one of today when they start again.
+        /// The nodes write the formats of the previous release.
         var upgrades: Bool
         /// It goes on until deletions are forgotten.
         var forgets: Bool

@@ -21,9 +21,6 @@ final class SimulatedNode: @unchecked Sendable {
     var skew: Int64
     /// Ticks that it gains in a million.
     var drift: Int64 = 0
-    /// What its program speaks with others. Each start is one of the program of today, but the first.
-    var version = WireVersion.spoken.upperBound
-    var isOld: Bool { version < WireVersion.spoken.upperBound }
     /// Those in which its devices are placed.
     private(set) var rings: ClusterRings
     /// Those on its disk: written when the devices that lose partitions with them have said that they know, as by a member. A start goes on from there.
@@ -155,7 +152,6 @@ final class SimulatedNode: @unchecked Sendable {
     func start(nodes: [SimulatedNode]) throws {
         guard running == nil else { return }
         lives += 1
-        if lives > 1 { version = WireVersion.spoken.upperBound }
         let life = Life(number * 1_000 + lives)
         let loop = SimulatedLoop(world, life)
         let workers = WorkerPool { [world] work in
@@ -196,7 +192,7 @@ final class SimulatedNode: @unchecked Sendable {
             life: life, loop: loop, logs: logs, services: services, table: table, cluster: cluster,
             rings: inUse)
         self.running = running
-        network.started(number, Network.Host(loop: loop, handler: services.handler, version: version, start: world.now))
+        network.started(number, Network.Host(loop: loop, handler: services.handler, start: world.now))
         let tieBreak = tieBreak(isOfWorkers: false)
         let retirement = Retirement(from: last, to: rings)
         running.retired = services.start().flatMap { retirement.wait(for: table, on: loop) }

@@ -76,7 +76,7 @@ extension Simulation {
         guard weight > 0 || others >= shape.erasure?.fragments ?? 0 else { return }
         guard weight > 0 || shape.ringsThatGainReplicas == 0 || others >= 5 else { return }
         guard weight > 0 || others >= shape.targetReplicas ?? 0 else { return }
-        let grows = shape.grows && builders[0].partPower < 6 && !nodes.contains(where: \.isOld)
+        let grows = shape.grows && builders[0].partPower < 6
         do {
             for index in builders.indices {
                 if grows { builders[index].doublePartitions() }
@@ -235,9 +235,8 @@ extension Simulation {
             if node.running == nil { start(node) } else { tell(node) }
         }
         // After a sync that failed nobody knows what the disk has: only a start finds out. It also rebuilds a damaged index.
-        // And who has the program of before gets the one of today.
         for (index, node) in nodes.enumerated()
-        where node.isReadOnly || node.hasOutage || index == shape.rotten || node.isOld {
+        where node.isReadOnly || node.hasOutage || index == shape.rotten {
             restart(node, after: Self.second, losesPower: false)
         }
     }

@@ -14,7 +14,7 @@ extension Simulation {
     }
 
     /// Changes begin only during the load, so that there is an end.
-    func mayShard() -> Bool { shape.shards && isLoading && !nodes.contains(where: \.isOld) && world.chance(0.4) }
+    func mayShard() -> Bool { shape.shards && isLoading && world.chance(0.4) }
 
     /// The newest layout that any device knows.
     func layout(account: [UInt8], container: [UInt8]) throws -> ShardLayout {

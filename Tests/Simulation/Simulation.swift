@@ -144,9 +144,6 @@ package final class Simulation {
             nodes.last?.audits = shape.audits
             nodes.last?.segmentSize = shape.segmentSize
             if shape.skew != 0 { nodes.last?.drift = Int64.random(in: -10_000...10_000, using: &world.random) }
-            if shape.upgrades {
-                nodes.last?.version = world.pick([.version2, .version3, .version4, .version5, .version6, .version7])
-            }
         }
     }
 

@@ -1,15 +1,16 @@
+import Daemon
 import NIOCore
 import Ring
 import StorageWire
 
-/// One message of each kind that version 2 of the wire has, with values that differ from field to field. `Tests/Fixtures/wire-2.txt` has the bytes
-/// that the program of then made of them. Names may change since; bytes may not.
+/// One message of each kind that version 12 of the wire has, with values that differ from field to field.
+/// `Tests/Fixtures/wire-12.txt` has the bytes that release 1.0.0 made of them. Names may change since; bytes may not.
 enum GoldenMessages {
     static let requests: [(name: String, message: StorageRequest)] = [
         (
             "putObject",
             .putObject(
-                PutObject(address: address, timestamp: time(1), condition: .ifAbsent, row: row, head: head, body: body))
+                PutObject(address: address, timestamp: time(1), condition: .none, row: row, head: head, body: body))
         ),
         ("openUpload", openUpload), ("chunk", chunk), ("commitUpload", commitUpload),
         ("readVersion", .readObject(ReadObject(address: address, wanted: .version, isOwn: true))),
@@ -55,7 +56,64 @@ enum GoldenMessages {
         ("acceptMap", .acceptMap(AcceptMap(version: 8, ballot: ballot, value: body))),
         ("learnMap", .learnMap(DecidedMap(version: 8, value: body))), ("readMap", .readMap(newerThan: 9)),
         ("changeMap", .changeMap(ByteBuffer(string: #"{"kind": "rebalance"}"#))),
-    ]
+    ] + withOptionalFields + ofMembers + ofReplicators
+
+    private static var withOptionalFields: [(name: String, message: StorageRequest)] {
+        var repair = ReadObject(address: address, wanted: .head)
+        repair.isRepair = true
+        var patientRow = PutRow(table: container, row: tableRow, reserveAccess: .limited)
+        patientRow.isPatient = true
+        let put = PutObject(
+            address: address, timestamp: time(58), condition: .reserved, row: nil, head: head, body: body,
+            reserveAccess: .essential)
+        let delete = DeleteObject(address: address, timestamp: time(59), row: row, name: bytes("o"), isPatient: true)
+        let fetch = FetchObjects(device: 1, source: 2, policy: 3, hashes: [hash], reserveAccess: .limited)
+        let tables = TableQuery(device: 1, kind: .account, range: range, limit: 60, mustBeForeign: [4], partPower: 11)
+        return [
+            ("putReserved", .putObject(put)), ("readForRepair", .readObject(repair)),
+            ("openInReserve", .openUpload(OpenUpload(address: address, expectedLength: 61, reserveAccess: .limited))),
+            ("deletePatiently", .deleteObject(delete)), ("putRowPatiently", .putRow(patientRow)),
+            ("fetchInReserve", .replication(.fetch(fetch))), ("tablesOfPartPower", .replication(.tables(tables))),
+            ("reserve", .reserveObject(ReserveObject(address: address, timestamp: time(62), isHeld: false))),
+            (
+                "reserveDurably",
+                .reserveObject(ReserveObject(address: address, timestamp: time(63), isHeld: true, persists: true))
+            ),
+        ]
+    }
+
+    private static var ofMembers: [(name: String, message: StorageRequest)] {
+        let table = TableHead(
+            account: bytes("AUTH_a"), container: bytes("c"), policy: 2, created: time(64), put: time(65))
+        let link = LinkObject(address: address, timestamp: time(66), source: 67, base: time(68), head: head)
+        return [
+            ("deleteAccount", .deleteAccount(DeleteAccount(table: account, timestamp: time(69), account: bytes("a")))),
+            ("restoreTable", .restoreTable(RestoreTable(table: container, undone: time(70), head: table))),
+            ("readRange", .readRange(ReadRange(address: address, offset: 71, length: 72))),
+            ("users", .users(UserQuery(node: bytes("node"), digests: [73, 74], after: bytes("a:b")))),
+            ("linkObject", .linkObject(link)), ("program", .program), ("identity", .identity(body)),
+            ("savings", .savings), ("clock", .clock(confirms: true)), ("readMapPart", .readMapPart(bytes("part"))),
+            ("nodeCall", .nodeCall(body)),
+        ]
+    }
+
+    private static var ofReplicators: [(name: String, message: StorageRequest)] {
+        let deleted = DeletedRows(table: container, rows: [.init(name: bytes("o"), timestamp: time(75))])
+        let tombstones = ReclaimTombstones(device: 1, policy: 2, tombstones: [.init(hash: hash, timestamp: time(76))])
+        let versions = VersionQuery(device: 1, policy: 2, partPower: 10, partitions: [3, 4], first: hash, limit: 79)
+        let state = ShardState(table: 80)
+        let requests: [(String, ReplicationRequest)] = [
+            ("objects", .objects(ObjectsQuery(device: 1, policy: 2, hashes: [hash, other]))),
+            ("partitions", .versions(versions)), ("passes", .passes), ("reclaim", .reclaim(tombstones)),
+            ("tablePasses", .tablePasses), ("deletedRows", .deletedRows(deleted)),
+            ("reclaimRows", .reclaimRows(deleted)),
+            ("walk", .walk(WalkQuery(device: 1, policy: 2, partPower: 10, partitions: [3], position: 81))),
+            ("mergeShard", .shard(.merge(container, account: bytes("a"), container: bytes("c"), state, .limited))),
+            ("putRows", .shard(.putRows(container, [tableRow], isPatient: true, .essential))),
+            ("bound", .shard(.bound(container, after: bytes("m"), rows: 82))),
+        ]
+        return requests.map { ($0, .replication($1)) }
+    }
 
     static let replies: [(name: String, message: StorageReply)] =
         [
@@ -100,10 +158,26 @@ enum GoldenMessages {
             ),
             ("mapAccepted", .mapAccepted), ("mapRefused", .mapRefused(ballot)), ("mapStanding", .mapStanding(standing)),
             ("map", .map(standing, body)), ("mapChanged", .mapChanged(ByteBuffer(string: #"{"version": 9}"#))),
-        ] + failures
+        ] + otherReplies + failures
+
+    private static var otherReplies: [(name: String, message: StorageReply)] {
+        let objects: [ReplicaObject] = [
+            .absent, .tombstone(time(83)), .object(object(body: body)), .object(object(body: nil)), .failed(.corrupt),
+        ]
+        let versions = [ReplicaVersion(hash: hash, timestamp: time(84), kind: .live)]
+        let program = ProgramReport(version: "1.0.0", build: "b", wire: WireVersion(rawValue: 2) ... .version12)
+        return [
+            ("program", .program(program)), ("users", .users(UserPage(lines: body, isWhole: true))),
+            ("identity", .identity(body)), ("savings", .savings([DeviceSavings(device: 85, bytes: 86)])),
+            ("clock", .clock(NodeClock.Status(believed: 87, jump: -88, held: 89))), ("nodeCall", .nodeCall(body)),
+            ("objects", .replication(.objects(objects))), ("walked", .replication(.walked(versions, next: 90))),
+            ("passes", .replication(.passes([SettledPass(device: 91, ringsVersion: 92, age: 93)]))),
+            ("reclaimed", .replication(.reclaimed(94))),
+        ]
+    }
 
     private static let failures: [(name: String, message: StorageReply)] = [
-        .noDevice, .busy, .full, .io, .corrupt, .deadline, .malformed, .unreachable, .closing, .refused,
+        .noDevice, .busy, .full, .io, .corrupt, .deadline, .malformed, .unreachable, .closing, .unsupported, .refused,
     ].map { (reason: StorageFailure.Reason) in
         ("failed.\(reason)", .failed(StorageFailure(reason, "why")))
     }

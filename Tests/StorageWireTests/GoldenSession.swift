@@ -25,7 +25,7 @@ enum GoldenSession {
     /// - Returns: the answers.
     static func converse(with node: any StorageNode, on loop: any EventLoop) async -> [StorageReply] {
         var replies: [StorageReply] = []
-        for index in 0..<GoldenMessages.replies.count {
+        for index in 0..<max(alone.count, GoldenMessages.replies.count) {
             replies.append(await node.ask(alone[index % alone.count], on: loop))
         }
         let upload = TestCall(node, GoldenMessages.openUpload, within: .seconds(10), on: loop)
@@ -65,7 +65,8 @@ enum GoldenSession {
     }
 
     private static func lines(_ side: String, _ bytes: ByteBuffer) throws -> [String] {
-        try frames(bytes).map { "\(side) \(Hex.encode(encode($0)))" }
+        // Pings depend on the time that the conversation takes.
+        try frames(bytes).filter { ![.ping, .pong].contains($0.header.kind) }.map { "\(side) \(Hex.encode(encode($0)))" }
     }
 
     /// The frames of a stream without their deadlines.

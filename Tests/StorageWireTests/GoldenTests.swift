@@ -4,14 +4,14 @@ import Testing
 
 @testable import StorageWire
 
-/// Today's program against what programs of version 2 sent, byte for byte. `scripts/record-golden` has recorded `Tests/Fixtures/wire-2.txt`.
+/// Today's program against what release 1.0.0 sent, byte for byte. `scripts/record-golden` has recorded `Tests/Fixtures/wire-12.txt`.
 @Suite(.timeLimit(.minutes(1)))
 struct GoldenTests {
     private let lines: [[String]]
 
     init() throws {
         let path = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .appendingPathComponent("Fixtures/wire-2.txt")
+            .appendingPathComponent("Fixtures/wire-12.txt")
         lines = try String(contentsOf: path, encoding: .utf8).split(separator: "\n").map {
             $0.split(separator: " ").map(String.init)
         }
@@ -29,7 +29,6 @@ struct GoldenTests {
             let bytes = try #require(recorded[name], "\(name)")
             #expect(message.encoded() == bytes, "\(name)")
             #expect(try StorageRequest(decoding: bytes).encoded() == bytes, "\(name)")
-            #expect(message.minimumVersion == .version2, "\(name)")
         }
     }
 
@@ -47,31 +46,10 @@ struct GoldenTests {
         lines.filter { ["client", "server"].contains($0[0]) }.map { $0.joined(separator: " ") }
     }
 
-    private static var old: WireLimits {
-        var limits = WireLimits()
-        limits.versions = .version2 ... .version2
-        return limits
-    }
-
-    /// A node of then at either end would notice no difference.
-    @Test func aClientOfThenIsAnsweredAsThen() async throws {
-        let today = try await GoldenSession.record(client: Self.old, server: WireLimits())
+    /// A node of 1.0.0 at either end would notice no difference.
+    @Test func aConversationIsAsItWas() async throws {
+        let today = try await GoldenSession.record(client: WireLimits(), server: WireLimits())
         #expect(conversation.count > 80)
         #expect(today == conversation)
-    }
-
-    /// Only the hello says that there is something newer, and what is computed from it.
-    @Test func aServerOfThenHearsWhatItHeardThen() async throws {
-        let today = try await GoldenSession.record(client: WireLimits(), server: Self.old)
-        #expect(try calls(today) == calls(conversation))
-    }
-
-    /// The frames after the handshake.
-    private func calls(_ lines: [String]) throws -> [String] {
-        try lines.filter { line in
-            let bytes = try #require(Hex.decode(line.dropFirst("client ".count)))
-            let frame = try #require(try GoldenSession.frames(bytes).first)
-            return ![.hello, .challenge, .proof, .welcome].contains(frame.header.kind)
-        }
     }
 }

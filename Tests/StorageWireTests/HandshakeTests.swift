@@ -57,9 +57,9 @@ struct HandshakeTests {
     }
 
     /// A client that has sent its proof, and the server's welcome.
-    private func welcome(expecting expected: String?, from node: String?, version: UInt16 = 12) throws -> (Handshake, Frame) {
+    private func welcome(expecting expected: String?, from node: String?) throws -> (Handshake, Frame) {
         var client = Handshake(role: .client, credentials: credentials(), versions: WireVersion.spoken, node: expected)
-        var server = Handshake(role: .server, credentials: credentials(), versions: Self.versions(2...version), node: node)
+        var server = Handshake(role: .server, credentials: credentials(), versions: WireVersion.spoken, node: node)
         let challenge = try sent(server.receive(frame(client.begin())))
         let welcome = try sent(server.receive(sent(client.receive(challenge))))
         return (client, welcome)
@@ -74,13 +74,12 @@ struct HandshakeTests {
     }
 
     @Test func peersWithoutAnIDAreAccepted() throws {
-        let cases: [(String?, String?, UInt16)] = [("a", "a", 12), (nil, "b", 12), ("a", nil, 12), ("a", "b", 11)]
-        for (expected, node, version) in cases {
-            let (waiting, last) = try welcome(expecting: expected, from: node, version: version)
+        let cases: [(String?, String?)] = [("a", "a"), (nil, "b"), ("a", nil)]
+        for (expected, node) in cases {
+            let (waiting, last) = try welcome(expecting: expected, from: node)
             var client = waiting
             let step = try client.receive(last)
             #expect(step == .finish(nil))
-            #expect(version == 12 || last.payload.readableBytes == 32)
         }
     }
 
@@ -166,23 +165,26 @@ struct HandshakeTests {
         #expect(throws: WireError.refused("peer is of another cluster")) { try server.receive(hello) }
     }
 
-    private static let ranges: [ClosedRange<UInt16>] = (1...4).flatMap { oldest in (oldest...4).map { oldest...$0 } }
+    private static let ranges: [ClosedRange<UInt16>] = (2...5).flatMap { oldest in (oldest...5).map { oldest...$0 } }
 
-    /// What both speak is used, the newest of it; without any there is no connection.
+    /// What both speak is used, the newest of it; without any, the newer end says that the other is outdated.
     @Test(arguments: ranges, ranges)
     func theNewestCommonVersionIsChosen(_ clients: ClosedRange<UInt16>, _ servers: ClosedRange<UInt16>) throws {
         var client = client(credentials(nonce: 1), clients)
         var server = server(credentials(nonce: 2), servers)
         let hello = try frame(client.begin())
-        let common = (1...4).filter { clients.contains($0) && servers.contains($0) }.max()
-        guard let common else {
-            let text =
-                "peer speaks versions \(clients.lowerBound) to \(clients.upperBound), not \(servers.lowerBound) to \(servers.upperBound)"
-            #expect(throws: WireError.refused(text)) { try server.receive(hello) }
+        let challenge = try sent(server.receive(hello))
+        let common = min(clients.upperBound, servers.upperBound)
+        let outdated = WireError.outdated(WireVersion(rawValue: common))
+        guard clients.contains(common) else {
+            #expect(throws: outdated) { try client.receive(challenge) }
             return
         }
-        let challenge = try sent(server.receive(hello))
         let proof = try sent(client.receive(challenge))
+        guard servers.contains(common) else {
+            #expect(throws: outdated) { try server.receive(proof) }
+            return
+        }
         let welcome = try sent(server.receive(proof))
         #expect(try client.receive(welcome) == .finish(nil))
         #expect(client.version?.rawValue == common)
@@ -196,7 +198,7 @@ struct HandshakeTests {
         var hello = try frame(client.begin())
         hello.payload.setInteger(UInt16(2), at: 6)
         let challenge = try sent(server.receive(hello))
-        #expect(server.version == .version2)
+        #expect(server.version?.rawValue == 2)
         let proof = try sent(client.receive(challenge))
         #expect(throws: WireError.refused("peer does not hold the cluster's key")) { try server.receive(proof) }
     }
@@ -218,6 +220,21 @@ struct HandshakeTests {
         #expect(throws: WireError.refused("peer chose version 4, which was not offered")) {
             try client.receive(challenge)
         }
+    }
+
+    @Test func aClientThatSpeaksOnlyLaterVersionsIsRefused() throws {
+        var client = client(credentials(), 4...5)
+        var server = server(credentials())
+        var hello = try frame(client.begin())
+        hello.payload.setInteger(UInt16(4), at: 4)
+        #expect(throws: WireError.refused("peer speaks versions 4 to 5, not 2 to 3")) { try server.receive(hello) }
+    }
+
+    @Test func aStrangerDoesNotCountAsOutdated() throws {
+        var client = client(credentials(key: "another key of bytes"))
+        var server = server(credentials(), 12...12)
+        let proof = try sent(client.receive(sent(server.receive(frame(client.begin())))))
+        #expect(throws: WireError.refused("peer does not hold the cluster's key")) { try server.receive(proof) }
     }
 
     @Test func aHelloWithoutAnyVersionIsMalformed() throws {

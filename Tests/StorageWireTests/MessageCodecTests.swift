@@ -28,11 +28,11 @@ struct MessageCodecTests {
         let put = StorageRequest.putObject(
             PutObject(
                 address: ObjectAddress(device: 0x0102, policy: 3, hash: PathHash(high: 4, low: 5)),
-                timestamp: Timestamp(rawValue: 6), condition: .ifAbsent,
+                timestamp: Timestamp(rawValue: 6), condition: .reserved,
                 row: RowTarget(device: 7, container: PathHash(high: 8, low: 9)), head: ByteBuffer(bytes: [10, 11]),
                 body: ByteBuffer(bytes: [12, 13, 14])))
         let bytes: [UInt8] = [
-            1, 1, 1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 5, 0, 0, 0, 0, 0, 0, 0, 6, 1, 1, 0, 7, 0, 0, 0,
+            1, 1, 1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 5, 0, 0, 0, 0, 0, 0, 0, 6, 2, 1, 0, 7, 0, 0, 0,
             0, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 2, 10, 11, 12, 13, 14,
         ]
         #expect(put.encoded() == ByteBuffer(bytes: bytes))

@@ -111,7 +111,7 @@ struct RandomMessages {
         }
     }
 
-    private mutating func condition() -> PutCondition { PutCondition(rawValue: UInt8(below(3))) ?? .none }
+    private mutating func condition() -> PutCondition { flag() ? .reserved : .none }
 
     private mutating func replication(_ kind: Int) -> ReplicationRequest {
         let range = HashRange(first: hash(), last: hash())

@@ -1,6 +1,5 @@
 import NIOCore
 import NIOEmbedded
-import Ring
 import NIOPosix
 import Synchronization
 import Testing
@@ -16,29 +15,35 @@ struct WireVersionTests {
         return limits
     }
 
-    private static let old = WireVersion.version2...WireVersion.version2
+    private static let old = WireVersion(rawValue: 2)...WireVersion(rawValue: 11)
+    private static let next = WireVersion.spoken.upperBound...WireVersion(rawValue: 200)
 
-    /// The first call has to wait until the versions are known, the second one knows them.
-    @Test func aMessageThatThePeerLacksFailsHere() async throws {
+    /// The first call waits for the handshake, and the second finds the peer down.
+    @Test func anOutdatedServerIsNamedAndGetsNoRequest() async throws {
         let loopback = try await Loopback(serverLimits: limits(Self.old))
         for _ in 0..<2 {
-            let reply = await loopback.node.ask(.program, on: loopback.loop)
+            let reply = await loopback.node.ask(.status, on: loopback.loop)
             guard case .failed(let failure) = reply else { throw Unexpected(reply) }
-            #expect(failure == StorageFailure(.unsupported, "peer speaks version 2, not 3"))
+            #expect(failure == .outdatedPeer)
         }
-        guard case .status = await loopback.node.ask(.status, on: loopback.loop) else { throw Unexpected(.absent) }
-        #expect(loopback.handler.record.withLock { $0.requests } == 1)
+        #expect(loopback.handler.record.withLock { $0.requests } == 0)
         try await loopback.stop()
     }
 
-    @Test func aCallUnderWayIsNotTouched() async throws {
-        let loopback = try await Loopback(serverLimits: limits(Self.old))
-        let upload = TestCall(loopback.node, Fixture.openUpload, within: .seconds(10), on: loopback.loop)
-        _ = await upload.reply()
-        #expect(await loopback.node.ask(.program, on: loopback.loop).failure == .unsupported)
-        upload.send(Fixture.chunk(10))
-        #expect(await upload.reply(1).acceptedBytes == 10)
-        upload.end()
+    @Test func anOutdatedClientIsNamedAndNotServed() async throws {
+        let loopback = try await Loopback(limits: limits(Self.old), serverLimits: WireLimits())
+        #expect(loopback.server.outdatedPeers.isEmpty)
+        // It fails after its second attempt, with TLS, so the first has been recorded.
+        #expect(await loopback.node.ask(.status, on: loopback.loop).failure == .unreachable)
+        #expect(loopback.server.outdatedPeers == ["127.0.0.1"])
+        #expect(loopback.handler.record.withLock { $0.requests } == 0)
+        try await loopback.stop()
+    }
+
+    @Test(arguments: [true, false]) func theNextReleaseIsUnderstood(isServer: Bool) async throws {
+        let (next, own) = (limits(Self.next), WireLimits())
+        let loopback = try await Loopback(limits: isServer ? own : next, serverLimits: isServer ? next : own)
+        guard case .status = await loopback.node.ask(.status, on: loopback.loop) else { throw Unexpected(.absent) }
         try await loopback.stop()
     }
 
@@ -52,41 +57,7 @@ struct WireVersionTests {
         try await loopback.stop()
     }
 
-    /// What no client waits for is a flag that it would not understand.
-    @Test func anOlderNodeIsAskedWhatItKnows() async throws {
-        let loopback = try await Loopback(serverLimits: limits(Self.old))
-        let (node, loop) = (loopback.node, loopback.loop)
-        var delete = DeleteObject(
-            address: ObjectAddress(device: 1, policy: 0, hash: PathHash(high: 0, low: 1)),
-            timestamp: Timestamp(ticks: 1), row: nil, name: [])
-        let urgent = StorageRequest.deleteObject(delete)
-        delete.isPatient = true
-        let patient = StorageRequest.deleteObject(delete)
-        #expect(await node.ask(patient, on: loop).failure == .unsupported)
-        let answer = try await loop.flatSubmit {
-            node.ask(patient, orElse: urgent, within: .seconds(10), on: loop)
-        }.get()
-        #expect(answer.failure != .unsupported)
-        #expect(loopback.handler.record.withLock { $0.requests } == 1)
-        try await loopback.stop()
-    }
-
-    @Test func anOlderClientIsServed() async throws {
-        let loopback = try await Loopback(limits: limits(Self.old), serverLimits: WireLimits())
-        guard case .status = await loopback.node.ask(.status, on: loopback.loop) else { throw Unexpected(.absent) }
-        #expect(await loopback.node.ask(.program, on: loopback.loop).failure == .unsupported)
-        try await loopback.stop()
-    }
-
-    @Test func peersWithoutACommonVersionDoNotComeTogether() async throws {
-        let future = WireVersion(rawValue: 200)...WireVersion(rawValue: 201)
-        let loopback = try await Loopback(serverLimits: limits(future))
-        #expect(await loopback.node.ask(.status, on: loopback.loop).failure == .unreachable)
-        #expect(loopback.handler.record.withLock { $0.requests } == 0)
-        try await loopback.stop()
-    }
-
-    @Test func aCallThatWaitsForTheVersionHasItsDeadline() async throws {
+    @Test func aCallThatWaitsForTheHandshakeHasItsDeadline() async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let silent = try await ServerBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
         let node = RemoteNode(
@@ -97,31 +68,6 @@ struct WireVersionTests {
         try await node.close().get()
         try await silent.close()
         try await group.shutdownGracefully()
-    }
-
-    /// A link sends before it knows its peer, and what follows on a call without another look.
-    @Test func onlyMessagesThatStandAloneAreNewer() {
-        for kind in 0..<RandomMessages.requestKinds {
-            var random = RandomMessages(seed: UInt64(kind))
-            let request = random.request(kind)
-            let isOld = request.minimumVersion == WireVersion.spoken.lowerBound
-            #expect(isOld || !request.mayContinue)
-            switch request {
-            case .chunk, .commitUpload, .readBody: #expect(isOld)
-            default: break
-            }
-        }
-        #expect(StorageRequest.program.minimumVersion == .version3)
-        #expect(StorageRequest.identity(ByteBuffer()).minimumVersion == .version7)
-        #expect(StorageRequest.users(UserQuery(node: [], digests: [], after: [])).minimumVersion == .version3)
-        let object = ObjectAddress(device: 0, policy: 0, hash: PathHash(high: 1, low: 2))
-        let reserve = ReserveObject(address: object, timestamp: Timestamp(rawValue: 1), isHeld: true)
-        #expect(StorageRequest.reserveObject(reserve).minimumVersion == .version4)
-        let persist = ReserveObject(address: object, timestamp: Timestamp(rawValue: 1), isHeld: true, persists: true)
-        #expect(StorageRequest.reserveObject(persist).minimumVersion == .version12)
-        let account = TableAddress(device: 0, kind: .account, hash: PathHash(high: 1, low: 2))
-        let delete = DeleteAccount(table: account, timestamp: Timestamp(rawValue: 1), account: [])
-        #expect(StorageRequest.deleteAccount(delete).minimumVersion == .version3)
     }
 
     // MARK: What the serving side does not know
@@ -140,13 +86,6 @@ struct WireVersionTests {
         guard case .status = try server.answer(to: [1, 14], call: 6) else { throw Unexpected(.absent) }
         #expect(server.isActive)
     }
-
-    /// What a peer of version 2 makes of the code: one call that failed.
-    @Test func theCodeOfUnsupportedIsNew() throws {
-        #expect(StorageFailure.Reason.unsupported.rawValue == 10)
-        let codes = GoldenMessages.replies.compactMap { $0.message.failure?.rawValue }
-        #expect(codes.count == 10 && !codes.contains(10))
-    }
 }
 
 /// A serving connection whose client is the test.
@@ -158,7 +97,7 @@ private final class EmbeddedServer {
 
     init() throws {
         let owner = ServerConnection(
-            handler: EchoHandler(), limits: WireLimits(), logger: Fixture.silent, recognised: { _ in }, refused: { _ in })
+            handler: EchoHandler(), limits: WireLimits(), logger: Fixture.silent, recognised: {}, refused: { _ in })
         let connection = WireConnection(
             role: .server, credentials: GoldenSession.credentials, limits: WireLimits(), owner: owner,
             eventLoop: channel.eventLoop)

@@ -72,7 +72,7 @@ struct ClockCommand: ParsableCommand {
     }
 
     private static func state(of status: NodeClock.Status?) -> String {
-        guard let status else { return "unreachable, or of an older version" }
+        guard let status else { return "unreachable" }
         guard status.believed > 0 else { return "waiting for a majority of the nodes" }
         guard status.jump != 0 else { return "ok" }
         return "the clock has jumped to \(Moment.text(status.believed + status.jump)); "

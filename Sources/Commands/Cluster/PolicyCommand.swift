@@ -107,13 +107,9 @@ struct PolicyCommand: ParsableCommand {
 
         func run() throws {
             let scheme = erasure.flatMap { ErasureScheme($0) }
-            try options.ask { try $0.checkPrograms(PolicyCommand.firstAble, know: "storage policies") }
-            if scheme != nil { try options.ask { try $0.checkPrograms([0, 9], know: "erasure coding") } }
-            try compression.checkNodes(options)
             let policy = MapPolicy(
                 name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme,
                 compression: compression.algorithm, deviceClass: deviceClass.limit)
-            if deviceClass != .any { try options.ask { try $0.checkWire(.version11, know: "device classes") } }
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
         }
     }
@@ -164,9 +160,6 @@ struct PolicyCommand: ParsableCommand {
         }
 
         func run() throws {
-            try compression?.checkNodes(options)
-            if deviceClass != nil { try options.ask { try $0.checkWire(.version11, know: "device classes") } }
-            if replicas != nil { try options.ask { try $0.checkWire(.version12, know: "raising replicas") } }
             let policy = try options.ask { client in
                 let map = try client.map()
                 guard var policy = map.policies.first(where: { $0.answers(to: name) }) else {
@@ -186,9 +179,6 @@ struct PolicyCommand: ParsableCommand {
             if replicas != nil, !options.json { print("`ringfort rebalance status --watch` follows the copying.") }
         }
     }
-
-    /// The first program that can read a map with more than one policy.
-    private static let firstAble = [0, 3]
 
     enum Consistency: String, ExpressibleByArgument, CaseIterable {
         case strong, eventual
@@ -211,11 +201,6 @@ struct PolicyCommand: ParsableCommand {
         init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 
         var algorithm: MapPolicy.Compression? { self == .lz4 ? .lz4 : nil }
-
-        /// An older node could not read the map.
-        func checkNodes(_ options: RunningStoreOptions) throws {
-            if self == .lz4 { try options.ask { try $0.checkWire(.version9, know: "compression") } }
-        }
     }
 
     private static func check(_ names: [String]) throws {

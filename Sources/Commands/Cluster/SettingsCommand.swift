@@ -75,17 +75,10 @@ struct SettingsCommand: ParsableCommand {
             }
             let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
-                if name == Setting.swiftEnforcesPolicies.rawValue { try client.checkWire(.version9, know: name) }
                 let isNew = [.cloudBrokerCommands, .dialect, .storeKey, .acceptedRisks].contains(Setting(rawValue: name))
                 if isNew, try client.map().formats < .release1Point1 {
                     throw CommandError("release 1.0 does not start while \(name) is set: run `ringfort upgrade finish` first")
                 }
-                if ["audit.", "s3.kms-keys", "sign-in.", "metrics.", TrafficRules.settingPrefix].contains(where: { name.hasPrefix($0) }) {
-                    try client.checkWire(.version11, know: name)
-                }
-                // Where there are settings all nodes know them.
-                guard try client.map().settings.isEmpty else { return }
-                try client.checkPrograms(SettingsCommand.firstAble, know: "settings")
             }
             try options.change(.changeSettings([name: value]), "\(name) is \(value)")
         }
@@ -108,7 +101,4 @@ struct SettingsCommand: ParsableCommand {
             try options.change(.changeSettings([name: ""]), "\(name) is \(standard) again")
         }
     }
-
-    /// The first program that can read a map with settings.
-    private static let firstAble = [0, 5]
 }

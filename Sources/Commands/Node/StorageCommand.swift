@@ -61,7 +61,6 @@ struct StorageCommand: ServingCommand {
                 id: UInt16(truncatingIfNeeded: $0.id), name: $0.device, directory: "\(data)/devices/\($0.device)",
                 path: "devices/\($0.device)")
         }
-        let upgrade = RingFileUpgrade(rings, nodes: nodes)
         let storage = try StorageAssembly(
             devices: devices, directory: ClusterDirectory(data), clusterID: identity.clusterID,
             rings: CurrentRings(rings),
@@ -69,7 +68,7 @@ struct StorageCommand: ServingCommand {
             replication: replication.times,
             tieBreak: try number.tieBreak(ofLowestID: here[0].id, in: table, logger: process.logger),
             isFounding: devices.allSatisfy(\.isEmpty), indexDirectory: replication.indexDirectory,
-            logger: process.logger, mayShard: upgrade.isComplete)
+            logger: process.logger)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,
             credentials: credentials, encryption: links.encryption, logger: process.logger)
@@ -84,7 +83,6 @@ struct StorageCommand: ServingCommand {
         } catch {
             throw CommandError("can't listen on \(server.listen):\(port): \(error)")
         }
-        upgrade.watch(listener)
         try storage.start()
         let host = ClientHost.reachable(server.listen)
         ReadyAddress(kind: "storage", address: Quoting.authority(host, listener.port)).print(json: server.json)

@@ -130,10 +130,8 @@ extension CommitStream {
             let isRepetition = old.kind == .live && old.timestamp == timestamp && old.dataTimestamp == timestamp
             if isRepetition { return .stored(position: old.record.position) }
             if changes.replaced.contains(key, timestamp) { return .replaced }
-            if case .ifAbsent = condition, old.isObject { return .conditionFailed(newest: old.timestamp) }
             return .superseded(newest: old.timestamp)
         }
-        if case .ifAbsent = condition, let old, old.isObject { return .conditionFailed(newest: old.timestamp) }
         // Whoever has read it elsewhere may have brought it here before: that was found above.
         if case .reserved = condition, !reservations.holds(key, for: timestamp) {
             return .conditionFailed(newest: timestamp)
@@ -417,9 +415,6 @@ extension ObjectEntry {
 
     /// Of the body, or of the deletion.
     var bodyTimestamp: UInt64 { kind == .live || kind == .quarantined ? dataTimestamp : timestamp }
-
-    /// Whether `ifAbsent` fails.
-    fileprivate var isObject: Bool { kind == .live || kind == .quarantined }
 
     /// A tombstone or an eviction.
     static func marker(_ kind: Kind, _ header: RecordHeader, at record: RecordLocation) -> ObjectEntry {

@@ -13,8 +13,6 @@ package enum WriteBody: Sendable {
 /// What must hold for an object put, beside being newer.
 package enum WriteCondition: Sendable {
     case none
-    /// No live object; a tombstone counts as absent.
-    case ifAbsent
     /// The object is reserved for this write.
     case reserved
 }

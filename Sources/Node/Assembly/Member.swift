@@ -188,11 +188,7 @@ package final class Member: Sendable {
                 objectKeys: ObjectKeys(clusterKey: identity.accessKey, managed: keys),
                 member: context, before: last,
                 indexDirectory: indexDirectory, paths: places.devicePaths, logger: process.logger,
-                listeners: listeners
-            ) { [listener] in
-                // A guest's export may be older than every node.
-                $0.makeSucceededFuture(listener.oldestPeerVersion >= .version11)
-            }
+                listeners: listeners)
         } stop: { $0.close() }
         storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)
@@ -254,8 +250,7 @@ package final class Member: Sendable {
                         secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
                         workers: process.workers),
                     readiness: readiness,
-                    storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
-                    logger: process.logger)
+                    storage: storage, logger: process.logger)
             } stop: { (proxy: ProxyAssembly) in
                 listeners.endListeners()
                 proxy.drain()
@@ -277,7 +272,8 @@ package final class Member: Sendable {
         }
         var openings = proxy == nil ? [] : places.frontend.leftOpen
         if try hasKeyOnDataDisk(isMinIO: places.volumes != nil) { openings.insert(.keyOnDataDisk) }
-        NodeDiagnosis.serve(on: calls.own, map: self.map, rates: rates, openings: openings) { [weak proxy] in
+        NodeDiagnosis.serve(on: calls.own, map: self.map, listener: listener, rates: rates, openings: openings) {
+            [weak proxy] in
             proxy?.blockedLogBuckets ?? []
         }
         let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }

@@ -44,8 +44,7 @@ package final class ProxyAssembly: Sendable {
         registry: MetricsRegistry, tieBreak: UInt64, keys: ManagedKeyCache? = nil,
         knownKeys: KnownKeys = KnownKeys(), listeners: EventHub? = nil, joins: JoinService? = nil,
         readiness: ReadinessService? = nil,
-        storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil,
-        logger: Logger
+        storage: StorageAssembly? = nil, logger: Logger
     ) throws {
         self.logger = logger
         self.buffers = buffers
@@ -80,7 +79,7 @@ package final class ProxyAssembly: Sendable {
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking,
+            ), publicURL: frontend.settings.publicURL,
             audit: frontend.audit, bufferBytes: buffers.limit, logJournal: logJournal)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)

@@ -39,7 +39,7 @@ package final class StorageAssembly: Sendable {
         nodes: any NodeDirectory, process: ServerProcess, replication: ReplicationTimes, tieBreak: UInt64,
         objectKeys: ObjectKeys? = nil, member: MemberContext? = nil, isFounding: Bool = false,
         before: ClusterRings? = nil, indexDirectory: String?, paths: [String] = [], logger: Logger,
-        listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate
+        listeners: EventHub? = nil
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         let processor = ProcessorShare(cores: System.coreCount)
@@ -65,7 +65,7 @@ package final class StorageAssembly: Sendable {
             surroundings: StorageServices.Surroundings(
                 nodes: nodes, group: process.group, repairs: process.repairs, workers: workers, clock: clock.forStore,
                 tieBreak: tieBreak, objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
-                listeners: listeners, mayShard: mayShard)
+                listeners: listeners)
         ) { request, call in
             if case .nodeCall(let message) = request, let reply = leases.reply(to: message, now: call.eventLoop.now) {
                 return call.reply(reply)

@@ -111,7 +111,7 @@ package final class DistantIdentityService: DistantIdentityProvider {
     /// What a node has said.
     private enum Reply: Sendable {
         case answer(IdentityAnswer)
-        /// The service is not there, or the program is too old to have one.
+        /// The service is not there.
         case hasNone
         case nothing
 
@@ -121,7 +121,6 @@ package final class DistantIdentityService: DistantIdentityProvider {
                 case .identity(let sealed) where sealed.readableBytes == 0: .hasNone
                 case .identity(let sealed):
                     envelope.answer(Array(sealed.readableBytesView)).map { .answer($0) } ?? .nothing
-                case .failed(let failure) where failure.reason == .unsupported: .hasNone
                 default: .nothing
                 }
         }

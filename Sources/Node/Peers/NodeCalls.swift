@@ -52,12 +52,8 @@ package final class NodeCalls: Sendable {
         guard let peer = map.peers[node], let sealed = try? envelope.seal(request) else { return then(nil) }
         map.ask(peer.remote, .nodeCall(ByteBuffer(bytes: sealed)), on: map.eventLoop, timeout: TimeAmount(timeout)) {
             [envelope] reply in
-            switch reply {
-            case .nodeCall(let sealed): then(envelope.open(Array(sealed.readableBytesView)))
-            case .failed(let failure) where failure.reason == .unsupported:
-                then(CallResponse(outage: "the node runs an older version"))
-            default: then(nil)
-            }
+            guard case .nodeCall(let sealed) = reply else { return then(nil) }
+            then(envelope.open(Array(sealed.readableBytesView)))
         }
     }
 

@@ -41,7 +41,6 @@ package final class ReadinessService: Sendable {
     private let rounds = RecentResult<Readiness>()
     private let last = Mutex<Decision?>(nil)
 
-    /// Create it before the devices serve: other nodes take one that does not serve `node.links` for an earlier release.
     package init(
         _ member: MemberContext, workers: WorkerPool, logger: Logger, ownStatus: @escaping @Sendable () -> NodeStatus
     ) {
@@ -127,8 +126,8 @@ package final class ReadinessService: Sendable {
         let response = map.eventLoop.makePromise(of: CallResponse?.self)
         calls.send(Self.linksCall.message(Nothing()), to: id, timeout: Self.linksCall.timeout) { response.succeed($0) }
         return ask(peer, .status, on: map.eventLoop).and(response.futureResult).map { reply, response in
-            guard case .status(let status) = reply, let response else { return nil }
-            guard let links = try? Self.linksCall.read(response) else { return NodeCondition(status) }
+            guard case .status(let status) = reply, let response, let links = try? Self.linksCall.read(response)
+            else { return nil }
             let phase = NodeCondition.Phase(rawValue: links.phase) ?? .starting
             return NodeCondition(status, phase: phase, unreached: Set(links.unreached))
         }

@@ -175,16 +175,14 @@ package final class Expirer: @unchecked Sendable {
         let timestamp = Timestamp(rawValue: expired.timestamp.rawValue + 1)
         let replicas = places.replicas(key.hash, key.policy, container)
         let replies = replicas.map { replica in
-            var message = DeleteObject(
+            let message = DeleteObject(
                 address: ObjectAddress(device: replica.device, policy: key.policy, hash: key.hash),
                 timestamp: timestamp, row: RowTarget(device: replica.container, container: container),
-                name: expired.head.object)
+                name: expired.head.object, isPatient: true)
             guard let node = server.nodes.node(ofDevice: replica.device) else {
                 return eventLoop.makeSucceededFuture(StorageReply.failed(StorageFailure(.unreachable)))
             }
-            let urgent = StorageRequest.deleteObject(message)
-            message.isPatient = true
-            return node.ask(.deleteObject(message), orElse: urgent, within: Self.timeout, on: eventLoop)
+            return node.ask(.deleteObject(message), within: Self.timeout, on: eventLoop)
         }
         return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).map { [self] replies in
             for (replica, reply) in zip(replicas, replies) where replica.device == device {

@@ -19,9 +19,7 @@ struct NewReplica: Sendable {
     /// Whether the device is such a replica at this moment. A third replica is added only after that has ended, so it
     /// will get whatever the other one has now.
     var mayVote: Bool {
-        // An older proxy would take what only the other has for a failed write.
-        guard call.callerVersion >= .version12,
-            log.standing(.objects(address.policy), address.hash) == .behind(source: nil),
+        guard log.standing(.objects(address.policy), address.hash) == .behind(source: nil),
             let ring = server.fetchers.withLock({ $0 })?.rings()[address.policy]
         else { return false }
         // A device learns of its new partitions just before the rings change.

@@ -123,7 +123,6 @@ extension WriteCondition {
         self =
             switch condition {
             case .none: .none
-            case .ifAbsent: .ifAbsent
             case .reserved: .reserved
             }
     }

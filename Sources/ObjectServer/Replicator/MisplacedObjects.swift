@@ -152,7 +152,7 @@ final class MisplacedObjects: @unchecked Sendable {
     private func theirs(
         _ query: VersionQuery, through last: PathHash, on node: any StorageNode
     ) -> EventLoopFuture<[PathHash: ReplicaVersion]?> {
-        node.versions(query, within: Self.timeout, on: eventLoop).flatMap { [self] reply in
+        node.ask(.replication(.versions(query)), within: Self.timeout, on: eventLoop).flatMap { [self] reply in
             guard case .replication(.versions(let page)) = reply else { return eventLoop.makeSucceededFuture(nil) }
             let known = Dictionary(page.versions.map { ($0.hash, $0) }) { first, _ in first }
             guard !page.isWhole, let end = page.versions.last?.hash, end < last, let next = end.successor else {

@@ -89,7 +89,7 @@ final class PairComparison: @unchecked Sendable {
         var query = VersionQuery(
             device: other, policy: policy, partPower: partPower, partitions: partitions, first: first,
             limit: page)
-        let asked = node.versions(query, within: Self.timeout, on: eventLoop)
+        let asked = node.ask(.replication(.versions(query)), within: Self.timeout, on: eventLoop)
         query.device = own
         let walked = log.workers.run(on: eventLoop) { [log, query] in try log.versions(query) }
         return asked.and(walked).flatMap { [self] reply, own in

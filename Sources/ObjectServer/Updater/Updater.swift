@@ -212,7 +212,7 @@ extension ObjectServer {
         guard let node = nodes.node(ofDevice: row.table.device) else { return eventLoop.makeSucceededFuture(false) }
         var patient = row
         patient.isPatient = true
-        return node.ask(.putRow(patient), orElse: .putRow(row), within: Self.rowTimeout, on: eventLoop).map {
+        return node.ask(.putRow(patient), within: Self.rowTimeout, on: eventLoop).map {
             switch $0 {
             case .stored, .superseded: true
             default: false

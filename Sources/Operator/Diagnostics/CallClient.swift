@@ -52,7 +52,7 @@ package struct CallClient {
                     let response: CallResponse = envelope.open(Array(sealed.readableBytesView))
                 else {
                     return try call.read(
-                        CallResponse(outage: "\(node.name) does not respond, or runs an older version"))
+                        CallResponse(outage: "\(node.name) does not respond"))
                 }
                 return try call.read(response)
             }

@@ -34,6 +34,10 @@ package struct ClusterHealth {
     private func nodeFindings(_ view: NodeView) -> [Finding] {
         let name = view.node.name
         if let other = view.otherNode { return [.wrongNode(other, atAddressOf: view.node, among: nodes)] }
+        if view.isOutdated {
+            let message = "Node \(name) runs a release before 1.0, and cannot take part in the cluster."
+            return [.problem("node-outdated", message, fix: "Upgrade that node, and restart it.")]
+        }
         guard view.standing != nil, view.status != nil else {
             let address = Quoting.authority(view.node.host, view.node.storagePort)
             let moved = "If nodes have new addresses, restart every node with --moved-node HOST for each new address."

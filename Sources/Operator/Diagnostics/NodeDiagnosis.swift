@@ -17,10 +17,12 @@ package struct NodeDiagnosis: StoredValue {
     package var blockedLogBuckets: [String] = []
     /// The names of its `NodeOpening`s. Version 1.0 does not say.
     package var openings: [String]?
+    /// The addresses of programs from before 1.0 that it has just rejected. Version 1.0 does not say.
+    package var outdatedPeers: [String]?
 
     package init() {}
 
-    /// Asks the nodes that have responded. Those of an older version are left out.
+    /// Asks the nodes that have responded.
     package static func ask(_ nodes: [NodeView], _ calls: CallClient) throws -> [String: NodeDiagnosis] {
         let reachable = nodes.filter { $0.standing != nil }.map(\.node)
         var reports: [String: NodeDiagnosis] = [:]
@@ -38,7 +40,18 @@ package struct NodeDiagnosis: StoredValue {
             guard let other = seen.values.min() else { return nil }
             return .wrongNode(other, atAddressOf: view.node, among: nodes, seenFrom: seen.keys.sorted())
         }
-        return misdirected + [unsharedLimits(reports), blockedLogs(reports)].compactMap { $0 }
+        return misdirected + [outdatedPeers(reports), unsharedLimits(reports), blockedLogs(reports)].compactMap { $0 }
+    }
+
+    /// This finds a guest's export on a host that is not upgraded yet, while the other nodes still serve it.
+    private static func outdatedPeers(_ reports: [String: NodeDiagnosis]) -> Finding? {
+        let addresses = Set(reports.values.flatMap { $0.outdatedPeers ?? [] }).sorted()
+        guard !addresses.isEmpty else { return nil }
+        return .problem(
+            "peer-outdated",
+            "In the last two minutes, a node or a guest's volume export of a release before 1.0 was rejected from "
+                + "\(Finding.list(addresses)).",
+            fix: "Upgrade no further node yet. Run this version's `ringfort upgrade check` there, and do what it says.")
     }
 
     /// A node that cannot reach the coordinator takes the next one, and then keeps a separate count.

@@ -24,10 +24,10 @@ package struct NodeView {
     package var savedBytes: [UInt16: Int64] = [:]
     /// `nil` when it did not say.
     package var clock: NodeClock.Status?
-    /// It runs a program from before programs said which they are.
-    package var isOld = false
+    /// It runs a release before 1.0, and so reports nothing else.
+    package var isOutdated = false
 
-    package var programText: String { program?.text ?? (isOld ? "before 0.2" : "-") }
+    package var programText: String { program?.text ?? (isOutdated ? "a release before 1.0" : "-") }
 
     package var hasWrongClock: Bool { abs(offset) > MapService.tolerableSkew }
 
@@ -65,11 +65,8 @@ package struct NodeView {
             {
                 view.hasMoved = standing.node == Array(node.id.utf8)
             }
-            switch try program.wait() {
-            case .program(let report): view.program = report
-            case .failed(let failure): view.isOld = failure.reason == .unsupported
-            default: break
-            }
+            if case .failed(let failure) = answer { view.isOutdated = failure == .outdatedPeer }
+            if case .program(let report) = try program.wait() { view.program = report }
             if case .savings(let devices) = try savings.wait() {
                 for device in devices { view.savedBytes[device.device] = device.bytes }
             }

@@ -45,7 +45,7 @@ package struct StateReport: StoredValue {
 
     package init() {}
 
-    /// Asks the nodes that have responded. Those of an older version are left out.
+    /// Asks the nodes that have responded.
     package static func findings(of nodes: [NodeView], _ calls: CallClient, data: String) throws -> [Finding] {
         let reachable = nodes.filter { $0.standing != nil }.map(\.node)
         var reports: [String: StateReport] = [:]

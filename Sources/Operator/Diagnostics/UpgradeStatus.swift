@@ -19,6 +19,7 @@ package struct UpgradeStatus {
     /// One phrase for each node that is not known to run this version.
     package var obstacles: [String] {
         nodes.compactMap { view in
+            if view.isOutdated { return "\(view.node.name) runs \(view.programText)" }
             guard let level = view.formats else { return "\(view.node.name) is unreachable" }
             return level == .current ? nil : "\(view.node.name) runs \(view.programText)"
         }

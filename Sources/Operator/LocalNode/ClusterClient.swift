@@ -22,6 +22,10 @@ package struct ClusterClient {
             do { return try ClusterMap(decoding: Array(value.readableBytesView)) } catch {
                 throw CommandError("the node's map can't be read: \(error)")
             }
+        case .failed(let failure) where failure == .outdatedPeer:
+            throw CommandError(
+                "the running node is of a release before 1.0, which this program cannot work with. "
+                    + "Stop all nodes of the cluster, then start them with this program.")
         case .failed(let failure):
             throw CommandError("the store does not respond: \(failure.reason) \(failure.detail)")
         default: throw CommandError("the store sent an invalid response")
@@ -120,38 +124,6 @@ package struct ClusterClient {
         case .failed(let failure):
             throw CommandError("the operation failed: \(failure.reason) \(failure.detail)")
         default: throw CommandError("the store sent an invalid response")
-        }
-    }
-
-    /// Refuses when a node runs a program from before `first`: it could not read the map, and would take part in nothing any more.
-    ///
-    /// - Parameter subject: what the older programs do not know.
-    package func checkPrograms(_ first: [Int], know subject: String) throws {
-        try checkPrograms(know: subject) { program in
-            program.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }.lexicographicallyPrecedes(first)
-        }
-    }
-
-    /// The same for a feature that came with a version of the storage protocol.
-    package func checkWire(_ first: WireVersion, know subject: String) throws {
-        try checkPrograms(know: subject) { $0.wire.upperBound < first }
-    }
-
-    private func checkPrograms(know subject: String, isOld: (ProgramReport) -> Bool) throws {
-        let asked = try map().nodes.map {
-            ($0.name, client.begin(.program, to: $0, timeout: .seconds(3)))
-        }
-        var old: [String] = []
-        for (name, reply) in asked {
-            switch try reply.wait() {
-            case .program(let program): if isOld(program) { old.append(name) }
-            case .failed(let failure) where failure.reason == .unsupported: old.append(name)
-            default: throw CommandError("\(name) does not report its version: start it first, or remove it")
-            }
-        }
-        guard old.isEmpty else {
-            throw CommandError(
-                "these nodes do not support \(subject): \(old.joined(separator: ", ")). Upgrade them first")
         }
     }
 

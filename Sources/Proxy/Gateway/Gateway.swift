@@ -9,9 +9,6 @@ package import Throttling
 
 /// What the requests of both APIs share, on all event loops.
 package final class Gateway: Sendable {
-    /// Returns the names of the nodes that do not confirm that they support a version of the storage protocol.
-    package typealias VersionCheck = @Sendable (WireVersion, any EventLoop) -> EventLoopFuture<[String]>
-
     package let users: UserDirectory
     package let constraints: Constraints
     package let facts = ContainerFactsCache()
@@ -36,21 +33,17 @@ package final class Gateway: Sendable {
     package let publicURL: [UInt8]?
     package let version: String
     package let started = NIODeadline.now()
-    /// `nil` without a cluster map.
-    package let nodesLacking: VersionCheck?
     private let transactionIDs: PerLoop<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
-        nodesLacking: VersionCheck? = nil,
         audit: (any AuditSink)? = nil, bufferBytes: Int = .max, logJournal: AccessLogJournal? = nil
     ) {
         accessLog = AccessLog(journal: logJournal)
         self.audit = audit
         pacedTransfers = PacedTransfers(bufferBytes: bufferBytes)
-        self.nodesLacking = nodesLacking
         self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users
         policySubjects = PolicySubjects(users)

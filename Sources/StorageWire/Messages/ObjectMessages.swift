@@ -31,8 +31,6 @@ package struct RowTarget: Hashable, Sendable {
 /// Under which condition a put is taken.
 package enum PutCondition: UInt8, Sendable {
     case none = 0
-    /// Only when no live object is there, as far as this replica knows: what programs before version 4 ask for `If-None-Match: *`.
-    case ifAbsent = 1
     /// Only when the object is reserved for this write.
     case reserved = 2
 }

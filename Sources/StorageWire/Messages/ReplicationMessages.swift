@@ -4,7 +4,7 @@ package import Ring
 package enum ReplicationRequest: Equatable, Sendable {
     case digests(DigestQuery)
     case versions(VersionQuery)
-    /// As `versions`, for nodes of version 2 of the wire.
+    /// As `versions`, for a range of hashes.
     case range(RangeQuery)
     case fetch(FetchObjects)
     case objects(ObjectsQuery)

@@ -65,7 +65,7 @@ package enum StorageReply: Sendable {
     case accepted(bytes: Int)
     /// Something newer is there; write again above it.
     case superseded(Timestamp)
-    /// `ifAbsent`, but a live object of this time is there; or the object is reserved for the write of this time, or not (any more) for this one; or a conditional
+    /// The object is reserved for the write of this time, or not (any more) for this one; or a conditional
     /// write of this time was given up, may be elsewhere, and stands against what is older.
     case conditionFailed(Timestamp)
     /// The update's base is not what is there; this is.
@@ -131,7 +131,7 @@ package struct StorageFailure: Error, Equatable, Sendable {
         case unreachable = 8
         /// The node is shutting down.
         case closing = 9
-        /// The node knows no such message: it runs an older program. To a peer of version 2 the code is unknown, which makes the call `malformed` there.
+        /// The node knows no such message: it runs an older program.
         case unsupported = 10
         /// What was asked cannot be done as the cluster is; the detail says why, for who asked.
         case refused = 32

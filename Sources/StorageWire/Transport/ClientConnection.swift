@@ -48,29 +48,12 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             return call.finish(StorageFailure(.busy, "too many calls are under way"))
         }
         call.id = id
-        transmit(request, on: call, wire, now: now)
-        scheduleSweep()
-    }
-
-    /// Sends what begins a call, once it is known whether the peer has such a message.
-    private func transmit(_ request: StorageRequest, on call: RemoteCall, _ wire: WireConnection, now: NIODeadline) {
-        if request.minimumVersion > peer.limits.versions.lowerBound {
-            guard let version = wire.version else {
-                call.held = request
-                return
-            }
-            guard request.minimumVersion <= version else {
-                calls.remove(call.id)
-                return call.finish(
-                    StorageFailure(.unsupported, "peer speaks version \(version), not \(request.minimumVersion)"))
-            }
-        }
-        let request = request.fitted(to: wire.version ?? .version2)
         let header = FrameHeader(kind: .request, call: call.id, remaining: call.remaining(at: now))
         guard wire.send(header, encode: { request.encode(into: &$0) }) else {
             calls.remove(call.id)
             return call.finish(StorageFailure(.malformed, "the message is too large"))
         }
+        scheduleSweep()
     }
 
     func send(_ request: StorageRequest, on call: RemoteCall) {
@@ -245,15 +228,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
 
     func close() { wire?.close(.unreachable("closed here")) }
 
-    func connectionEstablished(_ connection: WireConnection) {
-        link?.established(self)
-        let now = eventLoop.now
-        for call in calls.calls {
-            guard let request = call.held else { continue }
-            call.held = nil
-            transmit(request, on: call, connection, now: now)
-        }
-    }
+    func connectionEstablished(_ connection: WireConnection) { link?.established(self) }
 
     func connectionShallDrain(_ connection: WireConnection) {}
 

@@ -32,6 +32,8 @@ struct Handshake {
     static let nonceLength = 32
     private static let codeLength = 32
     private static let magic: UInt32 = 0x5246_5731
+    /// A hello's oldest version. An outdated server then names its own, instead of closing without a reason.
+    private static let anyVersion: UInt16 = 2
 
     private enum State {
         case start
@@ -66,7 +68,7 @@ struct Handshake {
     mutating func begin() -> Message? {
         guard role == .client, state == .start else { return nil }
         var hello = ByteBuffer()
-        hello.writeMultipleIntegers(Self.magic, versions.lowerBound.rawValue, versions.upperBound.rawValue)
+        hello.writeMultipleIntegers(Self.magic, Self.anyVersion, versions.upperBound.rawValue)
         hello.writeShortBytes(credentials.clusterId)
         hello.writeShortBytes(credentials.random(Self.nonceLength))
         transcript.append(contentsOf: hello.readableBytesView)
@@ -82,6 +84,8 @@ struct Handshake {
         case (.client, .awaitingChallenge, .challenge): return try prove(frame.payload)
         case (.server, .awaitingProof, .proof):
             try verify(frame.payload, from: .client)
+            // Only now, so that strangers cannot raise an alarm.
+            if let version, version < versions.lowerBound { throw .outdated(version) }
             return .finish(welcome())
         case (.client, .awaitingWelcome, .welcome):
             try verify(welcome: frame.payload)
@@ -96,7 +100,7 @@ struct Handshake {
         var reader = WireReader(hello)
         guard try reader.integer(UInt32.self) == Self.magic else { throw .malformed("hello of another protocol") }
         let theirs = try reader.versions()
-        guard theirs.overlaps(versions) else {
+        guard theirs.lowerBound <= versions.upperBound else {
             throw .refused(
                 "peer speaks versions \(theirs.lowerBound) to \(theirs.upperBound), not \(versions.lowerBound) to \(versions.upperBound)"
             )
@@ -118,7 +122,8 @@ struct Handshake {
     private mutating func prove(_ challenge: ByteBuffer) throws(WireError) -> Step {
         var reader = WireReader(challenge)
         let chosen = WireVersion(rawValue: try reader.integer())
-        guard versions.contains(chosen) else { throw .refused("peer chose version \(chosen), which was not offered") }
+        guard chosen >= versions.lowerBound else { throw .outdated(chosen) }
+        guard chosen <= versions.upperBound else { throw .refused("peer chose version \(chosen), which was not offered") }
         try Self.expectNonce(&reader)
         transcript.append(contentsOf: challenge.readableBytesView)
         version = chosen
@@ -126,26 +131,21 @@ struct Handshake {
         return .send(Message(kind: .proof, payload: code(of: .client)))
     }
 
-    private var namesServer: Bool { (version ?? .version2) >= .version12 }
-
     private mutating func welcome() -> Message {
         var rest = ByteBuffer()
-        if namesServer {
-            rest.writeInteger(serverUptime)
-            rest.writeString(node ?? "")
-        }
+        rest.writeInteger(serverUptime)
+        rest.writeString(node ?? "")
         transcript += rest.readableBytesView
         var payload = code(of: .server)
         payload.writeBuffer(&rest)
         return Message(kind: .welcome, payload: payload)
     }
 
-    /// A server that gives no id is accepted: it runs an older version, or from ring files.
+    /// A server that gives no id is accepted: it runs from ring files.
     private mutating func verify(welcome: ByteBuffer) throws(WireError) {
-        var rest = ByteBuffer(bytes: namesServer ? Array(welcome.readableBytesView.dropFirst(Self.codeLength)) : [])
+        var rest = ByteBuffer(bytes: Array(welcome.readableBytesView.dropFirst(Self.codeLength)))
         transcript += rest.readableBytesView
         try verify(ByteBuffer(bytes: welcome.readableBytesView.dropLast(rest.readableBytes)), from: .server)
-        guard namesServer else { return }
         guard let uptime: UInt32 = rest.readInteger() else { throw .malformed("welcome without an uptime") }
         serverUptime = uptime
         let id = rest.readableBytesView

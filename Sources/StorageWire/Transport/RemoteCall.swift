@@ -16,8 +16,6 @@ final class RemoteCall: StorageCall {
     var unanswered = 1
     /// The beginning of a reply whose end has not come.
     var partialReply: ByteBuffer?
-    /// The message, as long as it is not known whether the peer speaks its version.
-    var held: StorageRequest?
     /// Why the call is over, with which further messages are answered; `nil` while it is under way.
     var outcome: StorageFailure?
 
@@ -54,7 +52,6 @@ final class RemoteCall: StorageCall {
     func finish(_ failure: StorageFailure) {
         outcome = failure
         partialReply = nil
-        held = nil
         let waiting = unanswered
         unanswered = 0
         for _ in 0..<waiting { receiver?.received(.failed(failure), tag: tag) }

@@ -29,6 +29,8 @@ final class RemoteLink: @unchecked Sendable {
     /// Those that only finish their calls.
     private var retired: [ClientConnection] = []
     private var isReportedDown = false
+    /// Whether the last connection has ended because the peer's release is too old.
+    private var isOutdated = false
 
     static let down = StorageFailure(.unreachable, "peer is known to be down")
 
@@ -53,7 +55,7 @@ final class RemoteLink: @unchecked Sendable {
             switch state.call() {
             case .send: break
             case .connectAndSend: connect()
-            case .failUnreachable: failure = Self.down
+            case .failUnreachable: failure = isOutdated ? .outdatedPeer : Self.down
             case .failClosing: failure = StorageFailure(.closing)
             }
         }
@@ -107,6 +109,7 @@ final class RemoteLink: @unchecked Sendable {
         if connection === self.connection {
             self.connection = nil
             noteMisdirection(reason)
+            noteVersion(reason)
             if !state.isClosed { NameCache.shared.connectionFailed(to: peer.host) }
             if let time = state.lost(isSilent: connection.isSilent) {
                 report(reason)
@@ -120,7 +123,20 @@ final class RemoteLink: @unchecked Sendable {
             retired.removeAll { $0 === connection }
             logger.debug("replaced connection to storage node ended", metadata: ["reason": "\(reason)"])
         }
+        if case .outdated = reason { return .outdatedPeer }
         return StorageFailure(state.isClosed ? .closing : .unreachable, "\(reason)")
+    }
+
+    private func noteVersion(_ reason: WireError) {
+        guard case .outdated(let version) = reason else {
+            isOutdated = false
+            return
+        }
+        guard !isOutdated else { return }
+        isOutdated = true
+        logger.error(
+            "A node runs a release before 1.0, and counts as unreachable until it is upgraded",
+            metadata: ["protocol": "\(version)"])
     }
 
     private func noteMisdirection(_ reason: WireError) {

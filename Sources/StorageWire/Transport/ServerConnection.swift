@@ -7,18 +7,18 @@ final class ServerConnection: WireConnectionOwner {
     private let handler: any StorageHandler
     private let limits: WireLimits
     private let logger: Logger
-    private let recognised: (WireVersion) -> Void
-    private let refused: (String) -> Void
+    private let recognised: () -> Void
+    private let refused: (WireError) -> Void
     private var calls: CallTable<RemoteServerCall>
     private var connection: WireConnection?
     private var isDraining = false
 
     /// - Parameters:
     ///   - recognised: heard when the peer has proved itself.
-    ///   - refused: hears why the peer is none of ours.
+    ///   - refused: hears why the peer is none of ours, or too old.
     init(
-        handler: any StorageHandler, limits: WireLimits, logger: Logger, recognised: @escaping (WireVersion) -> Void,
-        refused: @escaping (String) -> Void
+        handler: any StorageHandler, limits: WireLimits, logger: Logger, recognised: @escaping () -> Void,
+        refused: @escaping (WireError) -> Void
     ) {
         self.handler = handler
         self.limits = limits
@@ -32,7 +32,7 @@ final class ServerConnection: WireConnectionOwner {
 
     func connectionEstablished(_ connection: WireConnection) {
         self.connection = connection
-        recognised(connection.version ?? .version2)
+        recognised()
     }
 
     // MARK: Messages
@@ -55,7 +55,6 @@ final class ServerConnection: WireConnectionOwner {
         let call = RemoteServerCall(
             id: id, connection: self, mayContinue: request.mayContinue, eventLoop: eventLoop,
             deadline: Self.deadline(frame, eventLoop.now))
-        call.callerVersion = connection?.version ?? .version2
         switch calls.insert(call, id: id) {
         case .inserted: handler.handle(request, call: call)
         case .tooMany: refuse(id, StorageFailure(.busy, "too many calls are under way"))
@@ -125,7 +124,10 @@ final class ServerConnection: WireConnectionOwner {
 
     func connectionClosed(_ connection: WireConnection, reason: WireError) {
         self.connection = nil
-        if case .refused(let words) = reason { refused(words) }
+        switch reason {
+        case .refused, .outdated: refused(reason)
+        case .malformed, .unsupported, .otherNode, .unreachable, .deadline: break
+        }
         logger.debug("connection of storage node ended", metadata: ["reason": "\(reason)"])
         let broken = calls.calls
         calls = CallTable(limit: limits.maximumCalls, allocatesIds: false)

@@ -40,18 +40,6 @@ extension StorageNode {
         }
         return promise.futureResult
     }
-
-    /// The same; a node of an older version, which can't be asked that, is asked `older` instead.
-    package func ask(
-        _ request: StorageRequest, orElse older: StorageRequest, within time: TimeAmount, on eventLoop: any EventLoop
-    ) -> EventLoopFuture<StorageReply> {
-        ask(request, within: time, on: eventLoop).flatMap { [self] reply in
-            guard case .failed(let failure) = reply, failure.reason == .unsupported else {
-                return eventLoop.makeSucceededFuture(reply)
-            }
-            return ask(older, within: time, on: eventLoop)
-        }
-    }
 }
 
 private final class OneReply: CallReceiver {
@@ -110,8 +98,6 @@ package class ServerCall: @unchecked Sendable {
     /// What the handler keeps between the messages of a call: a staged upload, an open body.
     package var session: AnyObject?
     package var isEnded = false
-    /// The version of the protocol that the caller speaks.
-    package var callerVersion = WireVersion.spoken.upperBound
 
     package init(eventLoop: any EventLoop, deadline: NIODeadline) {
         self.eventLoop = eventLoop

@@ -45,12 +45,8 @@ package final class StorageServer: Sendable {
                     guard let pass = door.admit(channel) else { throw WireError.refused("too many connections") }
                     let address = channel.remoteAddress?.ipAddress ?? ""
                     let owner = ServerConnection(
-                        handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass, $0) },
-                        refused: { reason in
-                            guard door.mayReport(at: .now()) else { return }
-                            logger.warning(
-                                "Rejected a peer connection", metadata: ["peer": "\(address)", "reason": "\(reason)"])
-                        })
+                        handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass) },
+                        refused: { door.report($0, of: address, to: logger) })
                     let connection = WireConnection(
                         role: .server, credentials: credentials, limits: limits, owner: owner,
                         eventLoop: channel.eventLoop, node: node)
@@ -89,10 +85,10 @@ package final class StorageServer: Sendable {
     /// Connections that peers have made, and how many of them are encrypted.
     package var connections: (all: Int, encrypted: Int) { door.counts }
 
-    /// Of the peers that are connected now.
-    package var oldestPeerVersion: WireVersion { door.oldestVersion ?? limits.versions.upperBound }
+    /// The IP addresses from which a program of this cluster that is too old has tried to connect in the last minutes.
+    package var outdatedPeers: [String] { door.outdatedAddresses }
 
-    /// The IP addresses of those peers.
+    /// The IP addresses of the peers that are connected now.
     package var peerAddresses: Set<String> { door.addresses }
 
     /// Takes no new connections and calls, lets those under way finish, breaks what is left after `limit`.
@@ -118,7 +114,6 @@ private final class Door: Sendable {
         var channel: any Channel
         /// `nil` before the first byte.
         var isEncrypted: Bool?
-        var version: WireVersion?
     }
 
     private struct Guests {
@@ -131,6 +126,8 @@ private final class Door: Sendable {
         var changes = 0
         /// No further report of refused guests before it.
         var quietUntil = NIODeadline.now()
+        /// When an outdated program last connected, by address. Only holders of the cluster's key get here.
+        var outdated: [String: NIODeadline] = [:]
     }
 
     private let limits: WireLimits
@@ -138,6 +135,8 @@ private final class Door: Sendable {
 
     /// Between two reports, so that strangers don't fill the log.
     private static let reportInterval = TimeAmount.seconds(10)
+    /// An outdated program retries every second, as long as it has a request.
+    private static let outdatedMemory = TimeAmount.minutes(2)
 
     init(limits: WireLimits, requiresEncryption: Bool) {
         self.limits = limits
@@ -160,18 +159,30 @@ private final class Door: Sendable {
         return pass
     }
 
-    func recognise(_ pass: Int, _ version: WireVersion) {
-        guests.withLock {
-            $0.unknown.remove(pass)
-            $0.guests[pass]?.version = version
+    func recognise(_ pass: Int) { guests.withLock { _ = $0.unknown.remove(pass) } }
+
+    var addresses: Set<String> {
+        guests.withLock { all in
+            Set(all.guests.compactMap { all.unknown.contains($0.key) ? nil : $0.value.channel.remoteAddress?.ipAddress })
         }
     }
 
-    var addresses: Set<String> {
-        guests.withLock { Set($0.guests.values.compactMap { $0.version == nil ? nil : $0.channel.remoteAddress?.ipAddress }) }
+    var outdatedAddresses: [String] {
+        let since = NIODeadline.now() - Self.outdatedMemory
+        return guests.withLock { $0.outdated.filter { $0.value >= since }.keys.sorted() }
     }
 
-    var oldestVersion: WireVersion? { guests.withLock { $0.guests.values.compactMap(\.version).min() } }
+    func report(_ refusal: WireError, of address: String, to logger: Logger) {
+        if case .outdated = refusal { guests.withLock { $0.outdated[address] = .now() } }
+        guard mayReport(at: .now()) else { return }
+        if case .outdated(let version) = refusal {
+            logger.error(
+                "Rejected a node, proxy or volume export of a release before 1.0",
+                metadata: ["peer": "\(address)", "protocol": "\(version)"])
+        } else if case .refused(let reason) = refusal {
+            logger.warning("Rejected a peer connection", metadata: ["peer": "\(address)", "reason": "\(reason)"])
+        }
+    }
 
     /// Notes what the first byte has told.
     ///
@@ -208,7 +219,7 @@ private final class Door: Sendable {
         }
     }
 
-    func mayReport(at now: NIODeadline) -> Bool {
+    private func mayReport(at now: NIODeadline) -> Bool {
         guests.withLock { guests in
             guard guests.quietUntil <= now else { return false }
             guests.quietUntil = now + Self.reportInterval

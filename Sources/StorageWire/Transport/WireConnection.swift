@@ -38,8 +38,6 @@ final class WireConnection: ChannelInboundHandler {
     private var reason: WireError?
     private var timer: Scheduled<Void>?
     private(set) var isEstablished = false
-    /// What both ends speak; nil until the peer has proved itself.
-    var version: WireVersion? { isEstablished ? handshake.version : nil }
     /// The peer took the connection and ended it before anything was said against it here: it does not want one like this.
     private(set) var isTurnedAway = false
     private var isReading = false

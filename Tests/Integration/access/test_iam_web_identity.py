@@ -6,22 +6,18 @@ import contextlib
 import json
 import os
 import secrets
-import subprocess
 import time
 import unittest.mock
 import urllib.parse
 
 import boto3
 from harness.cloud_client import run_aws
-from harness.nodes import JoinTestCase
 from harness.openid_provider import Provider
-from harness.ringfort import BINARY, call, free_port, ringfort
+from harness.ringfort import call, free_port, ringfort
 from harness.s3 import Bucket
-from harness.waiting import eventually
 
 from access.test_iam import IAMTestCase, policy, statement
 
-PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
 POD = "system:serviceaccount:shop:backup"
 
 
@@ -272,66 +268,6 @@ class WebIdentityTests(WebIdentityTestCase):
         self.assertRefused("InvalidIdentityToken", self.assume, role=role, token=old)
         self.issuer.close()
         self.assume(role)
-
-
-class UpgradeTests(JoinTestCase):
-    """Nodes before 0.11 cannot read a users file with a provider."""
-
-    def create(self, url):
-        facts = self.nodes[0].credentials()
-        iam = boto3.client(
-            "iam",
-            endpoint_url=self.nodes[0].url,
-            aws_access_key_id=facts["AWS_ACCESS_KEY_ID"],
-            aws_secret_access_key=facts["AWS_SECRET_ACCESS_KEY"],
-            region_name="us-east-1",
-        )
-        self.addCleanup(iam.close)
-        try:
-            iam.create_open_id_connect_provider(Url=url)
-        except iam.exceptions.InvalidInputException as refusal:
-            self.assertIn("all nodes to be reachable and to run 0.11", str(refusal))
-            return False
-        return True
-
-    def stores_a_provider(self):
-        return ":oidc-provider/" in (self.nodes[0].data / "users.json").read_text()
-
-    def test_the_first_provider_needs_all_nodes_and_no_setting(self):
-        # As in a cluster that an earlier release created.
-        ringfort("settings", "unset", "--data", self.nodes[0].data, "swift.enforce-policies")
-        second = self.node("two").join(self.nodes[0].token("--role", "proxy"))
-        second.kill()
-        self.assertFalse(self.create("https://login.example"))
-        self.assertFalse(self.stores_a_provider())
-        self.nodes[0].wait_for_log("nodes=two", lines=0)
-        second.again("up")
-        eventually(lambda: self.create("https://login.example"), "the first provider is accepted")
-        self.assertTrue(self.stores_a_provider())
-        second.kill()
-        self.assertTrue(self.create("https://other.example"))
-
-    @unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier binary")
-    def test_a_node_of_an_earlier_release_holds_providers_back(self):
-        version = subprocess.run([PREVIOUS, "--version"], capture_output=True, text=True, check=False).stdout
-        if version.startswith(("0.11.", "1.")):
-            self.skipTest("that release has providers")
-        self.nodes = []
-        first = self.node("first")
-        self.nodes.append(first)
-        second = self.node("second")
-        first.binary = second.binary = PREVIOUS
-        # A cluster whose nodes are all upgraded admits no older one.
-        second.join(first.up().token("--role", "proxy"))
-        first.stop()
-        first.binary = BINARY
-        first.again("up")
-        self.assertFalse(self.create("https://login.example"))
-        self.assertFalse(self.stores_a_provider())
-        second.stop()
-        second.binary = BINARY
-        second.again("up")
-        eventually(lambda: self.create("https://login.example"), "the first provider is accepted")
 
 
 class AddressTests(WebIdentityTestCase):

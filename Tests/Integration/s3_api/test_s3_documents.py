@@ -7,6 +7,7 @@ import hashlib
 import json
 import os
 import random
+import subprocess
 import unittest
 import uuid
 from unittest import mock
@@ -179,7 +180,7 @@ class DocumentTests(PolicyTestCase):
             self.assertEqual(response.status_code, 200 if is_allowed else 403)
 
     def test_policy_files(self):
-        ringfort("user", "add", "--data", self.store.data, "files:ann", "--key", "k")
+        ringfort("user", "create", "--data", self.store.data, "files:ann", "--key", "k")
         resources = [f"arn:aws:s3:::b/{number}" for number in range(70)]
         policy = {"Statement": {"Effect": "Allow", "Action": "s3:GetObject", "Resource": resources}}
         text, file = json.dumps(policy, indent=8), self.work / "policy.json"
@@ -255,7 +256,7 @@ class StoredDocumentTests(unittest.TestCase):
             "plain?policy": f'{{"Statement":[{{{allows}}},{{{denies},"Condition":{{{plain}}}}}]}}',
             "rules?lifecycle": lifecycle(f"<Filter>logs/</Filter>{past}", f"<Prefix>tmp</Prefix>{past}"),
         }
-        ringfort("workers", "pause", "--data", store.data, "lifecycle")
+        subprocess.run([PREVIOUS, "workers", "pause", "--data", store.data, "lifecycle"], check=True)
         for target, body in documents.items():
             bucket = target.partition("?")[0]
             s3.create_bucket(Bucket=bucket)
@@ -263,7 +264,7 @@ class StoredDocumentTests(unittest.TestCase):
                 s3.put_object(Bucket=bucket, Key=key, Body=b"x")
             if send(store, "PUT", "/" + target, body).status_code == 400:
                 self.skipTest("the earlier version refuses these documents too")
-        ringfort("settings", "set", "--data", store.data, "read-only.accounts", "a b")
+        subprocess.run([PREVIOUS, "settings", "set", "--data", store.data, "read-only.accounts", "a b"], check=True)
         store.stop()
 
         store.binary = BINARY
@@ -277,7 +278,7 @@ class StoredDocumentTests(unittest.TestCase):
         eventually(lambda: send(store, "HEAD", "/rules/tmp").status_code == 404, "the valid rule applies")
         self.assertEqual(send(store, "GET", "/rules/photo").content, b"x")
         self.assertIn("<Filter>logs/</Filter>", send(store, "GET", "/rules?lifecycle").text)
-        ringfort("user", "add", "--data", store.data, "b:bob", "--key", "k", "--role", ".admin")
+        ringfort("user", "create", "--data", store.data, "b:bob", "--key", "k", "--role", ".admin")
         self.assertEqual(store.client("b:bob", "k")("PUT", "/c").status, 405)
         for reported in ("is repeated", "true or false", "logs/", "read-only.accounts"):
             store.wait_for_log(reported, lines=0)

@@ -61,16 +61,6 @@ import Testing
         try await cluster.stop()
     }
 
-    @Test func replicasOfAnEarlierReleaseCountAsReserved() async throws {
-        let cluster = try await TestCluster()
-        #expect(await cluster.create().isStored)
-        cluster.nodes[0].fault = .refuses(.unreachable)
-        for node in cluster.nodes[1...2] { node.fault = .lacks(Self.persists) }
-        #expect(await cluster.put("o", [1], ifAbsent: true).isStored)
-        #expect(await cluster.put("o", [2], ifAbsent: true) == .exists)
-        try await cluster.stop()
-    }
-
     @Test func aSlowReplicaReplacesOneThatCannotSaveTheReservation() async throws {
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)

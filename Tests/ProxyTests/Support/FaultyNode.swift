@@ -17,8 +17,6 @@ final class FaultyNode: StorageNode {
         case overtaken(by: @Sendable (StorageRequest) -> StorageRequest?)
         /// Is unreachable for the requests that the function picks.
         case drops(@Sendable (StorageRequest) -> Bool)
-        /// Runs a release without the requests that the function picks.
-        case lacks(@Sendable (StorageRequest) -> Bool)
         /// Each download from it fails after its first piece.
         case breaksAfterOnePiece
     }
@@ -71,12 +69,6 @@ final class FaultyNode: StorageNode {
             }
             receiver.received(.failed(StorageFailure(.unreachable)), tag: tag)
             return DeadCall(nil, .unreachable, receiver, tag)
-        case .lacks(let isUnknown):
-            guard isUnknown(request) else {
-                return node.call(request, deadline: deadline, on: eventLoop, receiver: receiver, tag: tag)
-            }
-            receiver.received(.failed(StorageFailure(.unsupported)), tag: tag)
-            return DeadCall(nil, .unsupported, receiver, tag)
         case .breaksAfterOnePiece:
             return node.call(request, deadline: deadline, on: eventLoop, receiver: OnePiece(receiver), tag: tag)
         case .refuses(let reason):

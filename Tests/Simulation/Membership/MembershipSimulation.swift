@@ -164,8 +164,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
                 observe(member)
                 if member.disk.files.hasStopped { restart(member, losesPower: world.chance(0.7)) }
             }
-            let host = Network.Host(
-                loop: process.loop, handler: process, version: WireVersion.spoken.upperBound, start: world.now)
+            let host = Network.Host(loop: process.loop, handler: process, start: world.now)
             network.started(member.number, host)
             process.threads.spawn { [self] in
                 do { try process.start() } catch {

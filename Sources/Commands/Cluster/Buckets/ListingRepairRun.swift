@@ -23,7 +23,6 @@ struct ListingRepairRun {
     }
 
     func run(only isWanted: (BucketName) -> Bool) throws -> (reports: [ListingRepair.Report], damaged: Int) {
-        try client.checkWire(.version11, know: "the repair of listings")
         do { return try repair(isWanted) } catch let failure as StorageFailure {
             throw CommandError("the repair has stopped (\(failure.reason) \(failure.detail)): run it again")
         }

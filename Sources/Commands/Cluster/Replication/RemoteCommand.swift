@@ -19,9 +19,6 @@ struct RemoteCommand: ParsableCommand {
             """,
         subcommands: [Add.self, List.self, Remove.self], defaultSubcommand: List.self)
 
-    /// The first version that can read a map with remotes.
-    private static let firstAble = [0, 11]
-
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add",
@@ -85,7 +82,6 @@ struct RemoteCommand: ParsableCommand {
                 guard replace || known[name] == nil else {
                     throw CommandError("there already is a remote \(name); use --replace to change it")
                 }
-                if known.isEmpty { try client.checkPrograms(RemoteCommand.firstAble, know: "remotes") }
             }
             try options.change(
                 .changeSettings([Remote.settingPrefix + name: remote.stored]), "Remote \(name) is \(remote.url)")

@@ -8,7 +8,7 @@ package import StorageWire
 package final class ShardWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
-    /// Whether every node can read shards.
+    /// Whether a split or merge may begin now. Simulations choose the moment with it.
     package typealias Gate = @Sendable (any EventLoop) -> EventLoopFuture<Bool>
 
     /// Counts the rows that are copied.

@@ -1,6 +1,5 @@
 import Access
 import HTTPClient
-import Logging
 import Proxy
 import S3Protocol
 import StorageWire
@@ -15,7 +14,6 @@ enum IAMProviders {
     static func create(_ permit: IAMPermit, _ url: String) async throws -> IAMResult {
         let (account, kind, isOfProject) = (permit.account, PrincipalKind.provider, permit.caller.signer.isOfProject)
         let provider = try newProvider(at: url, permit.form)
-        if permit.entries(kind).isEmpty { try await requireUpgradedNodes(permit) }
         guard permit.entries(kind).count < kind.quota else {
             throw IAMError.limit("An account has at most \(kind.quota) OpenID Connect providers.")
         }
@@ -28,19 +26,6 @@ enum IAMProviders {
             }
         }
         return IAMResult { $0.add("OpenIDConnectProviderArn", FederatedPrincipal(provider.name, of: account).arn) }
-    }
-
-    /// Nodes before 0.11 cannot read a user file with a provider, and would not start again.
-    private static func requireUpgradedNodes(_ permit: IAMPermit) async throws {
-        let nodes = try await permit.nodesLacking(.version9)
-        guard !nodes.isEmpty else { return }
-        // Accounts are not told the names of nodes.
-        permit.logger.warning(
-            "Refused an OpenID Connect provider because nodes are unreachable or older than 0.11",
-            metadata: ["nodes": "\(nodes.joined(separator: ", "))"])
-        throw IAMError.invalidInput(
-            "An account's first OpenID Connect provider needs all nodes to be reachable and to run 0.11 or later. "
-                + "Try again later, or ask an operator.")
     }
 
     static func get(_ permit: IAMPermit, _ registered: RegisteredProvider) -> IAMResult {

@@ -1,6 +1,5 @@
 import Access
 import HTTPServer
-import Logging
 import NIOCore
 import Proxy
 import S3Protocol
@@ -154,7 +153,6 @@ struct IAMPermit {
     var account: [UInt8] { caller.account }
     /// In ticks.
     var now: UInt64 { request.gateway.timestamps.wallTicks() }
-    var logger: Logger { request.gateway.logger }
     /// As they are now.
     var users: UserFile { request.gateway.users.users(now: request.gateway.now()) { $0 } }
 
@@ -233,12 +231,5 @@ struct IAMPermit {
     func checkPrincipals(of trust: TrustPolicy, replacing present: RoleTerms? = nil) async throws {
         let named = present.flatMap { try? TrustPolicy(stored: $0.trust) }?.named ?? []
         try await PolicyPrincipalCheck.run(trust.named, replacing: named, request)
-    }
-
-    /// The nodes that do not confirm that they support a version of the storage protocol.
-    func nodesLacking(_ version: WireVersion) async throws -> [String] {
-        guard let check = request.gateway.nodesLacking else { return [] }
-        return try await request.wait { check(version, request.exchange.eventLoop).assumeIsolated().whenComplete($0) }
-            .get()
     }
 }

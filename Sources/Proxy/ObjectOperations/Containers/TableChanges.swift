@@ -45,12 +45,10 @@ package enum TableChanges {
         shape.floor = known
         // A replica that made it in an earlier round only changes it in a later one.
         var created: Set<Int> = []
-        var isUnknown = false
         run(
             loop, target, shape: shape,
             translate: { reply, index in
                 if case .tableStored(created: true) = reply { created.insert(index) }
-                if reply.isUnsupported { isUnknown = true }
                 return reply
             },
             make: { device, timestamp in
@@ -60,14 +58,6 @@ package enum TableChanges {
                         account: target.account, container: target.container, policy: policy, metadata: metadata))
             },
             completion: { result in
-                if case .unavailable = result, isUnknown, metadata.contains(where: \.tellsDeletion) {
-                    // Nodes with the program of before can only be told that there was one, right before the container is made.
-                    let told = creates ? [ObjectHead.Header(name: [], value: [])] : []
-                    return update(
-                        loop, target, creates: creates, policy: policy,
-                        metadata: told + metadata.filter { !$0.tellsDeletion }, at: timestamp, above: known,
-                        completion: completion)
-                }
                 let isCreated = Quorum(replicas: target.primaries.count).isMajority(created.count)
                 completion(outcome(result, created: isCreated), !created.isEmpty)
             })
@@ -140,31 +130,15 @@ package enum TableChanges {
         _ loop: ProxyLoop, _ target: TableTarget, _ head: TableHead, undoing deletion: Timestamp,
         completion: @escaping (Outcome) -> Void
     ) {
-        var isUnknown = false
         var head = head
         // What it had before its deletion must not be there again.
         if head.put <= head.deleted { head.begin(after: head.deleted) }
         run(
             loop, target,
-            translate: { reply, _ in
-                if reply.isUnsupported { isUnknown = true }
-                return reply
-            },
             make: { device, _ in
                 .restoreTable(RestoreTable(table: target.address(device), undone: deletion, head: head))
             },
-            completion: { result in
-                guard case .unavailable = result, isUnknown else { return completion(outcome(result, created: false)) }
-                // Nodes with the program of before can only be told to make it, with metadata that counts as new: right above what it was, since others may have changed it
-                // meanwhile.
-                let newest = head.metadata.map(\.timestamp).max() ?? .never
-                update(
-                    loop, target, creates: true, policy: head.policy,
-                    metadata: head.metadata.filter { !$0.value.isEmpty || $0.name.isEmpty }.map {
-                        ObjectHead.Header(name: $0.name, value: $0.value)
-                    }, at: max(newest, head.put, head.deleted, deletion).next
-                ) { outcome, _ in completion(outcome) }
-            })
+            completion: { completion(outcome($0, created: false)) })
     }
 
     /// Deletes an account, or a container that has no objects, as it was until a time: what has happened to it since then stays. A container that
@@ -242,7 +216,7 @@ package enum TableChanges {
     private static func run(
         _ loop: ProxyLoop, _ target: TableTarget, shape wanted: ReplicatedWrite.Shape? = nil,
         until lastChance: NIODeadline? = nil,
-        translate: @escaping (StorageReply, Int) -> StorageReply,
+        translate: @escaping (StorageReply, Int) -> StorageReply = { reply, _ in reply },
         make: @escaping (UInt16, Timestamp) -> StorageRequest,
         completion: @escaping (ReplicatedWrite.Result) -> Void
     ) {
@@ -297,13 +271,5 @@ package enum TableChanges {
         case .refused: .missing
         case .unavailable(let failure): .unavailable(failure)
         }
-    }
-}
-
-extension StorageReply {
-    /// Whether the node speaks no version that has what it was asked.
-    fileprivate var isUnsupported: Bool {
-        if case .failed(let failure) = self { return failure.reason == .unsupported }
-        return false
     }
 }

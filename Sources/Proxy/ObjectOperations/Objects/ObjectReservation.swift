@@ -172,8 +172,6 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         awaited.remove(index)
         switch reply {
         case .accepted: holdAgain(index)
-        // An earlier release cannot persist a reservation.
-        case .failed(let failure) where failure.reason == .unsupported && persisting != nil: holdAgain(index)
         case .absent: hold(index, .absent, nil)
         case .tombstone(let timestamp): hold(index, .tombstone(timestamp), nil)
         case .object(let object): hold(index, object.version, object)

@@ -54,7 +54,6 @@ final class RowDelivery {
                 return bytes < ShardRequest.maxBytes && route?.table(of: row.name) ?? table == table
             })
         var fenced: TableHead?
-        var older = 0
         let devices = loop.cluster.containers.devices(of: table)
         let timeout = batch.isPatient ? loop.limits.commitTimeout : loop.limits.readTimeout
         loop.askMajority(of: devices, timeout: timeout) { [batch] device in
@@ -63,11 +62,9 @@ final class RowDelivery {
         } check: { reply in
             if case .stored = reply { return nil }
             if case .table(let state) = reply { fenced = state.head.flatMap { try? TableHead(decoding: $0) } ?? fenced }
-            if reply.asFailure.reason == .unsupported { older += 1 }
             return reply.asFailure
         } then: { [self] failure in
-            // Nothing is split while a node runs an older program, and the sender has stored the row itself.
-            if failure == nil || older > 0 && route == nil && fenced == nil {
+            if failure == nil {
                 rows = rows.dropFirst(group.count)
                 refreshes = 0
                 return loop.eventLoop.assumeIsolated().execute { [self] in send() }
