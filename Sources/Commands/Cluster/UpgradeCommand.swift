@@ -9,7 +9,7 @@ import StorageWire
 struct UpgradeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "upgrade",
-        abstract: "Show how far an upgrade has come, or finish it.",
+        abstract: "Check before an upgrade, show how far it has come, or finish it.",
         discussion: """
             An upgraded cluster keeps to the formats of the version that it came from, so that you can roll back. \
             Features that need newer formats wait until you finish the upgrade. A new cluster starts finished. \
@@ -19,7 +19,27 @@ struct UpgradeCommand: ParsableCommand {
               ringfort upgrade status --data ./data
               ringfort upgrade finish --data ./data
             """,
-        subcommands: [Status.self, Finish.self])
+        subcommands: [Check.self, Status.self, Finish.self])
+
+    struct Check: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "check",
+            abstract: "Look for guests and nodes that this version cannot take over.",
+            discussion: """
+                Run the new program as root on every machine, before you stop the first node. It names the servers \
+                whose volume exports are older than 1.0, and other nodes that are. It changes nothing.
+
+                Example: ringfort upgrade check --data ./data
+                """)
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            let directory = ClusterDirectory(options.data)
+            _ = try directory.open()
+            try directory.refuseOutdatedPrograms()
+            print(options.json ? #"{"ok": true}"# : "This machine can be upgraded to \(FormatLevel.current).")
+        }
+    }
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -39,7 +59,7 @@ struct UpgradeCommand: ParsableCommand {
             print("NODE".padded(20), "PROTOCOL", "VERSION")
             for view in status.nodes {
                 let wire = view.program.map { "\($0.wire.upperBound)" } ?? "-"
-                let version = view.standing == nil ? "unreachable" : view.programText
+                let version = view.standing == nil && !view.isOutdated ? "unreachable" : view.programText
                 print(view.node.name.padded(20), wire.padded(8), version)
             }
             print("")

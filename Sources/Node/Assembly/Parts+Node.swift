@@ -16,6 +16,7 @@ extension Parts {
             let parts = Parts()
         #endif
         defer { parts.stop() }
+        try directory.refuseOutdatedPrograms()
         let process = try parts.start("process") {
             try ServerProcess(directory: directory, log: try log(), bufferMemory: bufferMemory)
         } stop: {

@@ -1,6 +1,6 @@
-"""upgrade.md: three machines go from 646bfce8 to today's program, back, and forward for good, while they are used.
+"""upgrade.md: three machines go from 1.0.0 to today's program, back, and forward for good, while they are used.
 
-A second site stays at 646bfce8, whose program RINGFORT_PREVIOUS names.
+A second site stays at 1.0.0, whose program RINGFORT_PREVIOUS names.
 """
 # run.py: level=test-all part=cloud-rollback alone=always
 
@@ -60,7 +60,7 @@ class RollbackTests(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.assertTrue(PREVIOUS, "RINGFORT_PREVIOUS must name the program of 646bfce8")
+        self.assertTrue(PREVIOUS, "RINGFORT_PREVIOUS must name the program of 1.0.0")
         self.check_block, self.restart_block, self.finish_block = manual.shell_blocks("upgrade.md")
         self.cloud = cloud = MachineCloud(disk_size="3G", program=PREVIOUS)
         self.addCleanup(cloud.remove)
@@ -93,9 +93,11 @@ class RollbackTests(unittest.TestCase):
         first, second, third = self.cloud.machines
         old = self.write("old", first)
         self.site.wait_until_equal(first)
-        self.assertEqual({node["program"]["wire_newest"] for node in first.status()["nodes"]}, {11})
+        self.assertEqual({node["program"]["version"] for node in first.status()["nodes"]}, {"1.0.0"})
         first.ringfort("backup", "create", first.folder / "before.tar")
         follow(self.check_block, first)
+        for machine in self.cloud.machines:
+            machine.run(BINARY, "upgrade", "check")
 
         self.install(BINARY, first)
         old.check(self, first)
@@ -113,12 +115,12 @@ class RollbackTests(unittest.TestCase):
         first.ringfort("server", "snapshot", "create", "web", "new")
         first.ringfort("server", "backup", "create", "web", "new", "--target", BACKUP_TARGET)
         wait_until(lambda: any(map(sharded_rows, self.cloud.machines)), "the new program has split a bucket", pause=2)
-        tables = report(first, "cloud", "backup")["name"]
+        tables = report(first, "cloud", "backup", "create")["name"]
         records = report(first, "audit", "--limit", 1000)["records"]
-        self.assertIn("You can roll back to 0.11 (protocol 11)", first.ringfort("upgrade", "status"))
+        self.assertIn("You can roll back to 1.0", first.ringfort("upgrade", "status"))
 
         self.install(PREVIOUS, second)
-        with self.assertRaisesRegex(AssertionError, f"cannot finish the upgrade: {second.name} runs 0.11"):
+        with self.assertRaisesRegex(AssertionError, f"cannot finish the upgrade: {second.name} runs 1.0.0"):
             first.ringfort("upgrade", "finish")
         new.check(self, second)
         self.move_guest(second)

@@ -1,4 +1,4 @@
-"""A cloud of three hypervisors that 7222888 has set up on the site's PostgreSQL and RabbitMQ is upgraded node by node.
+"""A cloud of three hypervisors that 1.0.0 has set up on the site's PostgreSQL and RabbitMQ is upgraded node by node.
 
 RINGFORT_PREVIOUS names that release's program.
 """
@@ -12,6 +12,7 @@ from harness.broker import Broker
 from harness.machine_clients import Counter, Pinger
 from harness.machine_cloud import MachineCloud, hypervisor_options
 from harness.machines import Machine, wait_until
+from harness.nodes import make_builders
 from harness.postgresql import PostgreSQL
 from harness.ringfort import BINARY
 
@@ -33,6 +34,9 @@ class UpgradeTests(unittest.TestCase):
         for number in (1, 2, 3):
             machine = Machine(cloud.scratch, number, cloud.disk_size)
             machine.program = os.environ["RINGFORT_PREVIOUS"]
+            # `scripts/build-previous` makes a program that is too slow for rings of the default size.
+            if number == 1:
+                make_builders(machine.data, machine.address)
             cloud.machines.append(machine)
             machine.power_on()
             first = cloud.machines[0]
@@ -54,13 +58,7 @@ class UpgradeTests(unittest.TestCase):
         cloud.read_credentials(first)
 
     def status_at(self, machine, guest):
-        try:
-            shown = self.cloud.retry(lambda: self.cloud("GET", guest.path, origin=f"http://{machine.address}:5000"))
-        except AssertionError as error:
-            # 7222888 fails each prepared statement once after its table has got a column.
-            if machine.program == BINARY or ": 500 " not in str(error):
-                raise
-            return None
+        shown = self.cloud.retry(lambda: self.cloud("GET", guest.path, origin=f"http://{machine.address}:5000"))
         return shown["server"]["status"]
 
     def test_no_guest_stops_and_the_upgraded_cloud_survives_the_loss_of_its_first_machine(self):

@@ -16,6 +16,7 @@ import unittest
 from harness import crashes, manual, s3
 from harness.mode import IS_FULL, full_only
 from harness.ringfort import BINARY, ROOT, Store, free_port
+from releases.test_outdated_programs import start_export
 
 TOOLCHAIN = pathlib.Path(shutil.which("swift") or "/nonexistent/bin/swift").resolve().parents[1]
 
@@ -91,7 +92,7 @@ class PackageTests(unittest.TestCase):
         cls.scratch.chmod(0o755)
         cls.release = cls.scratch / "release"
         build = [ROOT / "packaging/build"] if IS_FULL else ["env", "GZIP_LEVEL=0", ROOT / "packaging/build"]
-        cls.tarball, cls.package, _ = run(*build, BINARY, cls.release).splitlines()
+        cls.tarball, cls.package, cls.hypervisor_package = run(*build, BINARY, cls.release).splitlines()
         (cls.symbols,) = cls.release.glob("*.debug")
         cls.files = cls.scratch / "files"
         run("dpkg-deb", "--extract", cls.package, cls.files)
@@ -155,6 +156,15 @@ class PackageTests(unittest.TestCase):
         self.machine.run("dpkg", "--no-triggers", "--purge", "ringfort")
         self.machine.run("test", "!", "-e", "/usr/bin/ringfort")
         self.machine.run("test", "-s", f"{data}/cluster.json")
+
+    def test_neither_package_is_unpacked_beside_an_outdated_export(self):
+        data = self.scratch / "data"
+        data.mkdir()
+        self.machine.run("sh", "-c", f"echo RINGFORT_DATA={data} >/etc/default/ringfort")
+        export = start_export(self.addCleanup, self.scratch / "export", data, options=())
+        for package in self.package, self.hypervisor_package:
+            with self.assertRaisesRegex(AssertionError, f"would freeze with this version:\n  process {export.pid}\n"):
+                self.machine.run("dpkg", "--no-triggers", "--unpack", package)
 
     def test_the_symbols_are_in_a_file_of_their_own(self):
         program = self.files / "usr/bin/ringfort"

@@ -1,6 +1,6 @@
-"""A cluster of an earlier program becomes one of today's, node by node, while it is used, and no request fails.
+"""A cluster of 1.0.0 becomes one of today's, node by node, while it is used, and no request fails.
 
-`make upgrade PREVIOUS=COMMIT` builds the earlier one; RINGFORT_PREVIOUS names its binary."""
+`make upgrade` builds that release; RINGFORT_PREVIOUS names its binary."""
 # run.py: level=test part=cluster
 
 import base64
@@ -10,7 +10,6 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
 import tarfile
 import tempfile
 import time
@@ -98,12 +97,14 @@ class RollingUpgradeTests(unittest.TestCase):
             worker.start()
         time.sleep(BETWEEN_SECONDS)
 
+        for member in members:
+            ringfort("upgrade", "check", "--data", member.data)
+
         # The first one loses its disk meanwhile: it is filled by nodes that run the earlier program.
         self.replace(members[0], BINARY, empties=True)
         mixed = self.cluster.status()
-        self.assertEqual([bool(node["program"]) for node in mixed["nodes"]].count(True), self.newer_than_previous(1))
-        if mixed["nodes"][0]["program"] != mixed["nodes"][1]["program"]:
-            self.assertTrue(any("run different programs" in warning for warning in mixed["warnings"]), mixed)
+        self.assertEqual([node["program"]["version"] for node in mixed["nodes"]].count("1.0.0"), NODES - 1)
+        self.assertTrue(any("run different programs" in warning for warning in mixed["warnings"]), mixed)
         for member in members[1:]:
             self.replace(member, BINARY)
         status = self.cluster.status()
@@ -113,7 +114,7 @@ class RollingUpgradeTests(unittest.TestCase):
 
         # Thinking better of it: what today's program wrote, the earlier one reads.
         self.replace(members[1], pathlib.Path(PREVIOUS))
-        self.assertRegex(ringfort("upgrade", "finish", "--data", members[0].data, check=False).stderr, r"n2 runs \d")
+        self.assertRegex(ringfort("upgrade", "finish", "--data", members[0].data, check=False).stderr, "n2 runs 1.0.0")
         self.replace(members[1], BINARY)
         self.assertTrue(ringfort_json("upgrade", "status", "--data", members[0].data)["rollback_possible"])
         unfinished = {name: (members[2].data / name).read_bytes() for name in ("cluster.json", "cluster.map")}
@@ -139,11 +140,6 @@ class RollingUpgradeTests(unittest.TestCase):
             member.again()
         member.binary = BINARY
         member.again()
-
-    def newer_than_previous(self, upgraded):
-        """How many nodes say which program they run."""
-        says = "build" in subprocess.run([PREVIOUS, "--version"], capture_output=True, text=True).stdout
-        return NODES if says else upgraded
 
     def worker(self, number, keys):
         return BalancedWorker(number, keys, self.cluster, self.tally, "upgrade", PACE)
