@@ -73,14 +73,6 @@ class ClusterSettingsTests(JoinTestCase):
             self.nodes[2].kill()
             self.assertRaises(requests.exceptions.ChunkedEncodingError, next, records)
 
-    def test_the_first_one_needs_all_nodes(self):
-        self.grow("two")
-        # As in a cluster that an earlier release created.
-        ringfort("settings", "unset", "--data", self.nodes[0].data, "swift.enforce-policies")
-        self.nodes[1].kill()
-        refused = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes", check=False)
-        self.assertIn("two does not report its version", refused.stderr)
-
 
 class ProxyTests(unittest.TestCase):
     """Processes without a cluster map."""

@@ -234,4 +234,4 @@ class LostListingTests(JoinTestCase):
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn(message, refused.stderr)
         self.nodes[1].kill()
-        self.assertIn("start it first", self.command("bucket", "repair", "busy", check=False).stderr)
+        self.assertIn("bring it back", self.command("bucket", "repair", "busy", check=False).stderr)
