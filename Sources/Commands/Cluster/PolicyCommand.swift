@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterMap
+import Encoding
 import Ring
 import StorageWire
 
@@ -42,17 +43,17 @@ struct PolicyCommand: ParsableCommand {
                 }
                 return print(JSONValue.object([JSONMember("policies", .array(list))]).text)
             }
-            print("INDEX  NAME                       COPIES  CONSISTENCY  COMPRESSION  CLASS  ALIASES")
+            var table = TextTable("INDEX", "NAME", "COPIES", "CONSISTENCY", "COMPRESSION", "CLASS", "ALIASES")
             for (index, (policy, replicas)) in policies.enumerated() where !policy.isRemoved {
                 let mark = policy.isDefault ? " (default)" : policy.isDeprecated ? " (deprecated)" : ""
                 let copies =
                     policy.erasure?.description ?? (replicas == replicas.rounded() ? "\(Int(replicas))" : "\(replicas)")
-                print(
-                    "\(index)".padded(6), (policy.name + mark).padded(26), copies.padded(7),
-                    (policy.isEventual ? "eventual" : "strong").padded(12),
-                    (policy.compression?.rawValue ?? "none").padded(12),
-                    (policy.deviceClass?.rawValue ?? "any").padded(6), policy.aliases.joined(separator: ", "))
+                table.add(
+                    "\(index)", policy.name + mark, copies, policy.isEventual ? "eventual" : "strong",
+                    policy.compression?.rawValue ?? "none", policy.deviceClass?.rawValue ?? "any",
+                    policy.aliases.joined(separator: ", "))
             }
+            print(table)
         }
     }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import Diagnostics
+import Encoding
 import JSON
 import StorageWire
 
@@ -56,12 +57,13 @@ struct UpgradeCommand: ParsableCommand {
             }
             let status = try UpgradeCommand.status(options)
             if options.json { return print(status.json.text) }
-            print("NODE".padded(20), "PROTOCOL", "VERSION")
+            var table = TextTable("NODE", "PROTOCOL", "VERSION")
             for view in status.nodes {
                 let wire = view.program.map { "\($0.wire.upperBound)" } ?? "-"
                 let version = view.standing == nil && !view.isOutdated ? "unreachable" : view.programText
-                print(view.node.name.padded(20), wire.padded(8), version)
+                table.add(view.node.name, wire, version)
             }
+            print(table)
             print("")
             if status.isFinished { return print(UpgradeCommand.finished) }
             print("The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.formats).")

@@ -126,15 +126,16 @@ struct RemoteCommand: ParsableCommand {
             guard !options.json else {
                 return print(JSONValue.object([JSONMember("remotes", .array(remotes.map(Self.json)))]).text)
             }
-            print("NAME".padded(16), "URL".padded(36), "REGION".padded(14), "ACCOUNTS")
+            var table = TextTable("NAME", "URL", "REGION", "ACCOUNTS")
             for remote in remotes {
                 let accounts = remote.accounts?.joined(separator: ", ") ?? "all"
                 let deletes = remote.sharesDeletes ? "  (shares deletes)" : ""
                 let limit = remote.rateLimit.map { "  (up to \(Terminal.size(Int64($0)))/s)" } ?? ""
-                print(
-                    remote.name.padded(16), remote.url.padded(36), remote.region.padded(14),
+                table.add(
+                    remote.name, remote.url, remote.region,
                     accounts + limit + deletes + (remote.allowsUnencrypted ? "  (allows unencrypted copies)" : ""))
             }
+            print(table)
         }
 
         private static func json(_ remote: Remote) -> JSONValue {
