@@ -59,7 +59,7 @@ struct ClockCommand: ParsableCommand {
             }
         }
         if options.json {
-            print(JSONValue.object([JSONMember("nodes", .array(nodes.map(json)))]).text)
+            print(JSONValue(fields: ["nodes": nodes.map(json)]).text)
         } else {
             var table = TextTable("NODE", "TRUSTED TIME", "STATE")
             for (name, status) in nodes {
@@ -80,11 +80,9 @@ struct ClockCommand: ParsableCommand {
     }
 
     private static func json(name: String, status: NodeClock.Status?) -> JSONValue {
-        .object([
-            JSONMember("node", .string(name)),
-            JSONMember("trusted_time", status.map { .string(Moment.text($0.believed)) } ?? .null),
-            JSONMember("jump_seconds", status.map { .integer(Int($0.jump)) } ?? .null),
-            JSONMember("held_seconds", status.map { .integer(Int($0.held)) } ?? .null),
+        JSONValue(fields: [
+            "node": name, "trusted_time": status.map { Moment.text($0.believed) }, "jump_seconds": status?.jump,
+            "held_seconds": status?.held,
         ])
     }
 }

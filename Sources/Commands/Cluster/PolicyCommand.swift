@@ -36,12 +36,9 @@ struct PolicyCommand: ParsableCommand {
             }
             if options.json {
                 let list = policies.enumerated().filter { !$1.0.isRemoved }.map { index, policy -> JSONValue in
-                    guard case .object(let members) = policy.0.json else { return .null }
-                    return .object(
-                        [JSONMember("index", .integer(index))] + members
-                            + [JSONMember("replicas", .number(policy.1))])
+                    JSONValue(fields: ["index": index]).merging(policy.0.json).adding(["replicas": policy.1])
                 }
-                return print(JSONValue.object([JSONMember("policies", .array(list))]).text)
+                return print(JSONValue(fields: ["policies": list]).text)
             }
             var table = TextTable("INDEX", "NAME", "COPIES", "CONSISTENCY", "COMPRESSION", "CLASS", "ALIASES")
             for (index, (policy, replicas)) in policies.enumerated() where !policy.isRemoved {

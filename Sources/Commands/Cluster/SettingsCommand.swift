@@ -32,16 +32,13 @@ struct SettingsCommand: ParsableCommand {
             let values = try options.ask { try $0.map() }.settings
             if options.json {
                 let list = Setting.allCases.map { setting -> JSONValue in
-                    .object([
-                        JSONMember("name", .string(setting.rawValue)),
-                        JSONMember("value", .string(values[setting.rawValue] ?? setting.standard)),
-                        JSONMember("default", .string(setting.standard)),
-                        JSONMember("set", .bool(values[setting.rawValue] != nil)),
-                        JSONMember("form", .string(setting.form.rawValue)),
-                        JSONMember("meaning", .string(setting.meaning)),
+                    JSONValue(fields: [
+                        "name": setting.rawValue, "value": values[setting.rawValue] ?? setting.standard,
+                        "default": setting.standard, "set": values[setting.rawValue] != nil,
+                        "form": setting.form.rawValue, "meaning": setting.meaning,
                     ])
                 }
-                return print(JSONValue.object([JSONMember("settings", .array(list))]).text)
+                return print(JSONValue(fields: ["settings": list]).text)
             }
             for setting in Setting.allCases {
                 let value = values[setting.rawValue].map { "\($0)  (set)" } ?? setting.standard

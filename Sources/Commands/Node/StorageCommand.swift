@@ -200,8 +200,8 @@ package struct ReadyAddress {
     }
 
     package func print(json: Bool) {
-        let line = JSONValue.object([JSONMember(kind, .string(address))])
-        Swift.print(json ? "ready " + String(decoding: line.encoded, as: UTF8.self) : "ready \(kind) \(address)")
+        let line = JSONValue(fields: [kind: address])
+        Swift.print(json ? "ready " + line.text : "ready \(kind) \(address)")
         Terminal.flush()
     }
 }

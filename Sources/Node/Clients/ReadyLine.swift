@@ -60,13 +60,11 @@ package struct ReadyLine {
 
     package func print(json: Bool, dashboard: DashboardLine? = nil) {
         if json {
-            let line = JSONValue.object(
-                [
-                    JSONMember("ready", .bool(true)), JSONMember("url", .string(url)),
-                    JSONMember("auth", .string(url + "/auth/v1.0")),
-                    JSONMember("credentials", .string(data + "/credentials.env")),
-                ] + (dashboard.map { [JSONMember("dashboard", .string($0.url))] } ?? []))
-            Swift.print("ready " + String(decoding: line.encoded, as: UTF8.self))
+            let line = JSONValue(omittingNil: [
+                "ready": true, "url": url, "auth": url + "/auth/v1.0", "credentials": data + "/credentials.env",
+                "dashboard": dashboard?.url,
+            ])
+            Swift.print("ready " + line.text)
         } else {
             let lines = ["ready \(url) (credentials in \(data)/credentials.env)"] + [dashboard?.text].compactMap { $0 }
             Swift.print((DashboardLine.isFirst ? lines.reversed() : lines).joined(separator: "\n"))

@@ -78,14 +78,10 @@ package struct NodeView {
 
 extension NodeView {
     package var json: JSONValue {
-        guard case .object(let members) = node.json else { return .null }
-        return .object(
-            members + [
-                JSONMember("reachable", .bool(standing != nil)),
-                JSONMember("map_version", standing.map { .integer(Int($0.version)) } ?? .null),
-                JSONMember("clock_offset_seconds", standing == nil ? .null : .number(offset)),
-                JSONMember("program", program.map(\.json) ?? .null),
-            ])
+        node.json.adding([
+            "reachable": standing != nil, "map_version": standing?.version,
+            "clock_offset_seconds": standing == nil ? nil : offset, "program": program?.json,
+        ])
     }
 }
 
@@ -94,32 +90,23 @@ extension ProgramReport {
     package var text: String { build.isEmpty ? version : "\(version) (build \(build))" }
 
     fileprivate var json: JSONValue {
-        .object([
-            JSONMember("version", .string(version)), JSONMember("build", .string(build)),
-            JSONMember("wire_oldest", .integer(Int(wire.lowerBound.rawValue))),
-            JSONMember("wire_newest", .integer(Int(wire.upperBound.rawValue))),
+        JSONValue(fields: [
+            "version": version, "build": build, "wire_oldest": wire.lowerBound.rawValue,
+            "wire_newest": wire.upperBound.rawValue,
         ])
     }
 }
 
 extension DeviceStatus {
     package var json: JSONValue {
-        .object([
-            JSONMember("id", .integer(Int(device))), JSONMember("name", .string(name)),
-            JSONMember("state", .string(state)), JSONMember("total_bytes", .integer(Int(totalBytes))),
-            JSONMember("free_bytes", .integer(Int(freeBytes))), JSONMember("objects", .integer(Int(objects))),
-            JSONMember("tombstones", .integer(Int(tombstones))), JSONMember("rows", .integer(Int(rows))),
-            JSONMember("live_bytes", .integer(Int(liveBytes))),
-            JSONMember("garbage_bytes", .integer(Int(garbageBytes))),
-            JSONMember("queue_depth", .integer(Int(queueDepth))),
-            JSONMember("pending_updates", .integer(Int(pendingUpdates))),
-            JSONMember("quarantined", .integer(Int(quarantined))), JSONMember("commits", .integer(Int(commits))),
-            JSONMember("committed_records", .integer(Int(committedRecords))),
-            JSONMember("behind_partitions", .integer(Int(behindPartitions))),
-            JSONMember("misplaced_objects", .integer(Int(misplacedObjects))),
-            JSONMember("misplaced_bytes", .integer(Int(misplacedBytes))),
-            JSONMember("misplaced_tables", .integer(Int(misplacedTables))),
-            JSONMember("settled", settledVersion < 0 ? .null : .integer(Int(settledVersion))),
+        JSONValue(fields: [
+            "id": device, "name": name, "state": state, "total_bytes": totalBytes, "free_bytes": freeBytes,
+            "objects": objects, "tombstones": tombstones, "rows": rows, "live_bytes": liveBytes,
+            "garbage_bytes": garbageBytes, "queue_depth": queueDepth, "pending_updates": pendingUpdates,
+            "quarantined": quarantined, "commits": commits, "committed_records": committedRecords,
+            "behind_partitions": behindPartitions, "misplaced_objects": misplacedObjects,
+            "misplaced_bytes": misplacedBytes, "misplaced_tables": misplacedTables,
+            "settled": settledVersion < 0 ? nil : settledVersion,
         ])
     }
 }

@@ -26,13 +26,10 @@ package struct UpgradeStatus {
     }
 
     package var json: JSONValue {
-        .object([
-            JSONMember("version", .string("\(FormatLevel.current)")), JSONMember("finished", .bool(isFinished)),
-            JSONMember("format_level", .integer(formats.rawValue)),
-            JSONMember("rollback_possible", .bool(!isFinished)),
-            JSONMember("rollback_to", isFinished ? .null : .string("\(formats)")),
-            JSONMember("obstacles", .array(isFinished ? [] : obstacles.map { .string($0) })),
-            JSONMember("nodes", .array(nodes.map(\.json))),
+        JSONValue(fields: [
+            "version": "\(FormatLevel.current)", "finished": isFinished, "format_level": formats.rawValue,
+            "rollback_possible": !isFinished, "rollback_to": isFinished ? nil : "\(formats)",
+            "obstacles": isFinished ? [] : obstacles, "nodes": nodes.map(\.json),
         ])
     }
 

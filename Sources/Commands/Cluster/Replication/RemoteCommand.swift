@@ -124,7 +124,7 @@ struct RemoteCommand: ParsableCommand {
         func run() throws {
             let remotes = try Remote.all(in: options.ask { try $0.map() }.settings).values.sorted { $0.name < $1.name }
             guard !options.json else {
-                return print(JSONValue.object([JSONMember("remotes", .array(remotes.map(Self.json)))]).text)
+                return print(JSONValue(fields: ["remotes": remotes.map(Self.json)]).text)
             }
             var table = TextTable("NAME", "URL", "REGION", "ACCOUNTS")
             for remote in remotes {
@@ -139,13 +139,10 @@ struct RemoteCommand: ParsableCommand {
         }
 
         private static func json(_ remote: Remote) -> JSONValue {
-            .object([
-                JSONMember("name", .string(remote.name)), JSONMember("url", .string(remote.url)),
-                JSONMember("region", .string(remote.region)), JSONMember("all_accounts", .bool(remote.accounts == nil)),
-                JSONMember("accounts", .array((remote.accounts ?? []).map { .string($0) })),
-                JSONMember("allow_unencrypted", .bool(remote.allowsUnencrypted)),
-                JSONMember("share_deletes", .bool(remote.sharesDeletes)),
-                JSONMember("rate_limit", remote.rateLimit.map { .integer($0) } ?? .null),
+            JSONValue(fields: [
+                "name": remote.name, "url": remote.url, "region": remote.region, "all_accounts": remote.accounts == nil,
+                "accounts": remote.accounts ?? [], "allow_unencrypted": remote.allowsUnencrypted,
+                "share_deletes": remote.sharesDeletes, "rate_limit": remote.rateLimit,
             ])
         }
     }
