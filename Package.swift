@@ -154,11 +154,12 @@ let package = Package(
                 "ServiceAPI", nioCore,
             ]),
         target("HostNetwork", "Platform/Host/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
+        target("BackupChunks", "Platform/Libraries/BackupChunks", ["CCrypto", "CLZ4", "Encoding"]),
         target(
             "VolumeBackups", "Platform/Libraries/VolumeBackups",
             [
-                "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "S3Protocol", "CCrypto",
-                "CKernel", "CLZ4", "TextFiles",
+                "BackupChunks", "CCrypto", "CKernel", "Cryptography", "Daemon", "DiskImages", "Encoding", "HTTPClient",
+                "JSON", "S3Protocol", "TextFiles",
             ]),
         target("ServiceAPI", "Platform/API", ["Addressing", "Encoding", "JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
@@ -300,7 +301,7 @@ let package = Package(
 
         target(
             "CloudBackups", "Platform/Libraries/CloudBackups",
-            ["JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "VirtualDisk", "VolumeBackups", nioCore]),
+            ["BackupChunks", "Daemon", "JSON", "PlatformKit", "SQL", "VirtualDisk", nioCore]),
 
         target("OpenAPI", "Platform/Libraries/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
@@ -387,11 +388,11 @@ let package = Package(
                 "BlockStorage", "CloudRuntime", "Compute", "Databases", "HostAgent", "Images", "Metering",
                 "NetworkAgent", "Networking", "Orchestration", "Placement", "VolumeExport",
             ]),
-        target("CloudRecovery", "Platform/Recovery", ["ObjectClient", "ServiceAssemblies"]),
+        target("SiteRecovery", "Platform/Recovery", ["ObjectClient", "ServiceAssemblies"]),
         target("Program", "Main/Program", ["CloudRuntime", "ObjectCommands"]),
 
         // The programs
-        program("Main", "Main/Complete", ["CloudRecovery", "CloudRuntime", "Program", "ServiceAssemblies"]),
+        program("Main", "Main/Complete", ["SiteRecovery", "CloudRuntime", "Program", "ServiceAssemblies"]),
         program("StoreMain", "Main/StoreOnly", ["CloudRuntime", "Program"]),
 
         // A target and not a package of its own, because `package` access ends at the package. Neither `ringfort` nor a test needs it.
@@ -446,7 +447,10 @@ let package = Package(
         tests("ControlNodeTests", ["ControlNode"]),
         tests(
             "CloudBackupsTests",
-            ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "VolumeBackups", "JSON", "Daemon", "TestDatabases", nioCore]),
+            [
+                "CloudBackups", "Daemon", "JSON", "PlatformKit", "SQL", "SiteRecovery", "TestDatabases", "VirtualDisk",
+                "VolumeBackups", nioCore,
+            ]),
         tests("ThrottlingTests", ["Throttling"]),
         tests("PatternsTests", ["Patterns"]),
         tests("FormatTests", ["Daemon", "Encoding", "Tar", "TextFiles", "XML", "Zlib", nioCore]),
@@ -522,7 +526,7 @@ let package = Package(
         tests(
             "AuditLogTests",
             ["Access", "AuditLog", "Daemon", "Identities", "JSON", "LocalNode", "PlatformKit", logging]),
-        tests("NodeTests", ["CloudRecovery", "TestDatabases", "TestWorld", "TestRun"]),
+        tests("NodeTests", ["SiteRecovery", "TestDatabases", "TestWorld", "TestRun"]),
         tests("SetupTests", ["Setup"]),
         tests(
             "CommandTests",
@@ -568,7 +572,7 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
     let dataPaths: Set = [
-        "Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ClusterDisks", "ObjectClient", "PlatformKit",
+        "Simulation", "DiskImages", "VolumeBackups", "BackupChunks", "VolumeExport", "ClusterDisks", "ObjectClient", "PlatformKit",
     ]
     let inWork = Context.environment["RINGFORT_UNOPTIMIZED"]?.split(separator: " ").map { String($0) } ?? []
     for target in package.targets where target.swiftSettings != nil {

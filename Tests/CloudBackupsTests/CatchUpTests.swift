@@ -35,7 +35,7 @@ import VirtualDisk
         return CloudBackups(
             services: places.map { CloudBackups.Service($0.name, path: $0.path, tables) },
             sequence: DatabaseSequence(sequencePlace.name, path: sequencePlace.path, isOnly: isOnly),
-            archive: BackupArchive(store: store), scratch: scratch, world: .system(clock: .system))
+            archive: DatabaseArchive(store: store), scratch: scratch, world: .system(clock: .system))
     }
 
     private func run(_ statement: String) throws { try database.write { try $0.run(statement) } }
@@ -167,7 +167,7 @@ import VirtualDisk
 
     @Test func withoutAReadableBackupTheOperatorDecides() throws {
         try damage(goBackInTime().new)
-        #expect(throws: BackupArchive.Failure.self) { try self.catchUp() }
+        #expect(throws: DatabaseArchive.Failure.self) { try self.catchUp() }
         try CatchUp(backups()).accept()
         #expect(try catchUp() == nil)
         #expect(try enabled() == ["ann"])

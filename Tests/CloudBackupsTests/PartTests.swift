@@ -3,6 +3,7 @@ import Testing
 import VolumeBackups
 
 @testable import CloudBackups
+@testable import SiteRecovery
 
 struct PartTests {
     @Test func recordsSpanChunksAndDamageIsNoticed() throws {

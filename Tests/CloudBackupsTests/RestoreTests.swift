@@ -41,7 +41,7 @@ import VirtualDisk
         let service = CloudBackups.Service(
             place.name, path: place.path, ServiceTables(migrations: migrations, merge: merge))
         return CloudBackups(
-            services: [service], archive: BackupArchive(store: store), scratch: scratch, world: .system(clock: clock))
+            services: [service], archive: DatabaseArchive(store: store), scratch: scratch, world: .system(clock: clock))
     }
 
     private func ids(_ table: String) throws -> [String] {
@@ -86,7 +86,7 @@ import VirtualDisk
         let chunk = try #require(try store.list(prefix: "chunks/\(name)/", after: "", limit: 1).first).name
         try store.delete([chunk])
         _ = try store.put(chunk, ByteBuffer(bytes: [1, 0, 42]), if: .absent)
-        let failure = #expect(throws: BackupArchive.Failure.self) {
+        let failure = #expect(throws: DatabaseArchive.Failure.self) {
             try self.backups().restore(name, isEmpty: false, isDryRun: false)
         }
         #expect(failure?.description.contains("is damaged") == true)

@@ -2,6 +2,7 @@ import Access
 import CloudBackups
 import JSON
 import PlatformKit
+import SiteRecovery
 import Testing
 import VolumeBackups
 

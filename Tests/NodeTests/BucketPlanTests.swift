@@ -5,8 +5,8 @@ import PlatformKit
 import Proxy
 import Testing
 
-@testable import CloudRecovery
 @testable import CloudRuntime
+@testable import SiteRecovery
 
 @Suite("Buckets in the plan of a recovery")
 struct BucketPlanTests {

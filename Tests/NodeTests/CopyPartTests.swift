@@ -9,7 +9,7 @@ import Synchronization
 import Testing
 import VolumeBackups
 
-@testable import CloudRecovery
+@testable import SiteRecovery
 
 /// Exports the parts of one cloud, and applies them to another with a different key.
 final class CopyPartTests {

@@ -5,8 +5,8 @@ import SQL
 import Testing
 import VolumeBackups
 
-@testable import CloudRecovery
 @testable import Images
+@testable import SiteRecovery
 
 @Suite struct ImageCopiesTests {
     private static let bytes: [UInt8] = (0..<2500).map { UInt8($0 % 251) }

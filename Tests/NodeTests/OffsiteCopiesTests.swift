@@ -1,6 +1,8 @@
 import CloudBackups
 import Testing
 
+@testable import SiteRecovery
+
 /// Which clouds send copies to a target that has no backup of their servers or volumes.
 struct OffsiteCopiesTests {
     private let target: TestSite.Target

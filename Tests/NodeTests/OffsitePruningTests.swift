@@ -9,6 +9,7 @@ import Testing
 import VirtualDisk
 
 @testable import Images
+@testable import SiteRecovery
 
 @Suite struct OffsitePruningTests {
     /// A part that has changed whenever the time has.

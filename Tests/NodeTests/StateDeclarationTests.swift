@@ -17,8 +17,8 @@ import Ring
 import SQL
 import Testing
 
-@testable import CloudRecovery
 @testable import ServiceAssemblies
+@testable import SiteRecovery
 
 /// Fails for state that declares no way back.
 struct StateDeclarationTests {

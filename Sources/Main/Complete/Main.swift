@@ -1,7 +1,7 @@
-import CloudRecovery
 import CloudRuntime
 import Program
 import ServiceAssemblies
+import SiteRecovery
 
 /// `ringfort`, the program that ships.
 @main

@@ -9,9 +9,9 @@ import Synchronization
 import VirtualDisk
 import VolumeBackups
 
-@testable import CloudRecovery
 @testable import Images
 @testable import SQL
+@testable import SiteRecovery
 
 /// A cloud that has only images and an audit log, and copies them to a folder.
 final class TestSite: Sendable {

@@ -4,14 +4,14 @@ import Encoding
 
 /// The SHA-256 of a chunk's uncompressed bytes, which is also its name.
 package struct ChunkHash: Hashable, Comparable, Sendable {
-    static let length = 32
+    package static let length = 32
     /// Enough for marking live chunks: a collision only keeps garbage.
-    let prefix: UInt64
+    package let prefix: UInt64
     /// Not an array, because a catalog holds millions.
     private let second, third, fourth: UInt64
 
     /// Takes `length` bytes.
-    init(bytes: some Collection<UInt8>) {
+    package init(bytes: some Collection<UInt8>) {
         var rest = bytes.makeIterator()
         func word() -> UInt64 { (0..<8).reduce(0) { word, _ in word << 8 | UInt64(rest.next() ?? 0) } }
         prefix = word()
@@ -33,7 +33,7 @@ package struct ChunkHash: Hashable, Comparable, Sendable {
 
     package var hex: String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }
 
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.length)
         for word in [prefix, second, third, fourth] { bytes.append(word, length: 8) }

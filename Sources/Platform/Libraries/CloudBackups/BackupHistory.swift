@@ -26,7 +26,7 @@ struct BackupHistory {
     }
 }
 
-extension BackupArchive {
+extension DatabaseArchive {
     /// Reads every manifest, because a wrong clock can give an older backup a later name.
     func history() throws -> BackupHistory {
         let entries = try namesByTime().filter { $0.kind != .beforeRestore }.compactMap {

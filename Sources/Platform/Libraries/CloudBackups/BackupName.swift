@@ -8,8 +8,8 @@ package struct BackupName: Sendable, Hashable, Comparable, CustomStringConvertib
         case beforeRestore = "-before-restore"
     }
 
-    /// A backup and its place in the order; see `BackupArchive.Manifest.sequence`.
-    typealias Entry = (name: BackupName, sequence: Int64)
+    /// A backup and its place in the order; see `DatabaseArchive.Manifest.sequence`.
+    package typealias Entry = (name: BackupName, sequence: Int64)
 
     /// In seconds since 1970.
     package let time: Int64
@@ -44,7 +44,7 @@ package struct BackupName: Sendable, Hashable, Comparable, CustomStringConvertib
     ///   - entries: oldest first.
     ///   - now: the trusted time.
     ///   - latest: a name more than an hour after this is from a wrong clock, and is dated by its sequence.
-    static func expired(among entries: [Entry], days: Int, now: Int64, latest: Int64) -> [BackupName] {
+    package static func expired(among entries: [Entry], days: Int, now: Int64, latest: Int64) -> [BackupName] {
         var (hours, dates): (Set<Int64>, Set<Int64>) = ([], [])
         return entries.dropLast(newestKept).filter { name, sequence in
             let time = name.time > latest + 3600 ? sequence : name.time

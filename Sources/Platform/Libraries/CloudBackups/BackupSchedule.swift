@@ -91,7 +91,7 @@ package final class BackupSchedule: Sendable {
             if let result = lastResult.withLock({ $0 }) { return try result.get() }
             ended.wait(after: seen, nanoseconds: 100_000_000)
         }
-        throw BackupArchive.Failure(description: "the store or the database has not responded in time")
+        throw DatabaseArchive.Failure(description: "the store or the database has not responded in time")
     }
 
     /// In milliseconds.

@@ -42,7 +42,7 @@ package struct CatchUp {
         history.entries.contains { !$0.isRecorded && !$0.services.isEmpty && $0.sequence > time + 60 }
     }
 
-    /// Returns `nil` if the databases are up to date. Throws a `BackupArchive.Failure` if no newer backup is readable.
+    /// Returns `nil` if the databases are up to date. Throws a `DatabaseArchive.Failure` if no newer backup is readable.
     ///
     /// - Parameters:
     ///   - copiedAt: when the file was made that the databases come from, in seconds since 1970.
@@ -194,7 +194,7 @@ package struct CatchUp {
     {
         guard let found = try backups.readNewest(of: names, to: part, in: folder) else {
             let list = Finding.list(names.map(\.description))
-            throw BackupArchive.Failure(description: "its newer backups are damaged or of a later version: \(list)")
+            throw DatabaseArchive.Failure(description: "its newer backups are damaged or of a later version: \(list)")
         }
         return found
     }

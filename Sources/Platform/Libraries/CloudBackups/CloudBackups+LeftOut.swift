@@ -1,4 +1,4 @@
-import PlatformKit
+package import PlatformKit
 import SQL
 
 extension CloudBackups {
@@ -18,7 +18,7 @@ extension CloudBackups {
 
 extension Recovery {
     /// - Parameter lines: `nil` for a copy of an earlier release.
-    func note(leftOut lines: [StateTables.LeftOut]?) {
+    package func note(leftOut lines: [StateTables.LeftOut]?) {
         guard let lines else {
             let kinds = "snapshots, aggregates, custom traits, alarms, measures and usage records"
             return note(.skipped, kinds, id: "", name: "", "a copy of an earlier release does not list them")

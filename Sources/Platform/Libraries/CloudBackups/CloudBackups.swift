@@ -1,12 +1,12 @@
 import Daemon
 package import PlatformKit
-import SQL
+package import SQL
 
 /// Backs the services' databases up into the store, and restores them while the cloud is running.
 package struct CloudBackups: Sendable {
     /// One service's database.
     package struct Service: Sendable {
-        let member: DatabaseSet.Member
+        package let member: DatabaseSet.Member
         package let name, path: String
         package let tables: ServiceTables
         /// Runs last when rows have gone back in time and nobody knows all that has happened since.
@@ -37,17 +37,17 @@ package struct CloudBackups: Sendable {
         package let description = "the database is older than its newest backup, and has yet to catch up"
     }
 
-    package let archive: BackupArchive
-    let services: [Service]
+    package let archive: DatabaseArchive
+    package let services: [Service]
     let sequence: DatabaseSequence?
-    let scratch: String
-    let world: World
+    package let scratch: String
+    package let world: World
 
     /// - Parameters:
     ///   - services: each before those that it uses, so that the identity service is the last.
     ///   - scratch: a directory with room for three copies of the databases.
     package init(
-        services: [Service], sequence: DatabaseSequence? = nil, archive: BackupArchive, scratch: String, world: World
+        services: [Service], sequence: DatabaseSequence? = nil, archive: DatabaseArchive, scratch: String, world: World
     ) {
         self.services = services
         self.sequence = sequence
@@ -95,7 +95,7 @@ package struct CloudBackups: Sendable {
                     ? Array(history.entries.map(\.name).prefix { $0 != name }) + [name]
                     : history.newer(than: recordedSequence())
                 let standIn = try readNewest(of: newer, to: "newer", in: folder)
-                guard standIn != nil || !isLost else { throw BackupArchive.damaged(name) }
+                guard standIn != nil || !isLost else { throw DatabaseArchive.damaged(name) }
                 if isDryRun, standIn == nil { try databases.copy(to: present) }
                 let restoration = Restoration(now: world.now)
                 restoration.isPresentLive = standIn == nil
@@ -141,7 +141,7 @@ package struct CloudBackups: Sendable {
     {
         for name in names {
             let directory = try folder.part(part)
-            do { try archive.read(name, to: directory) } catch is BackupArchive.Failure { continue }
+            do { try archive.read(name, to: directory) } catch is DatabaseArchive.Failure { continue }
             return (name, directory)
         }
         return nil
@@ -184,7 +184,7 @@ package struct CloudBackups: Sendable {
         if let required, try sequence?.raise(to: number, ifAtLeast: required) == false { throw Outdated() }
         while true {
             let name = BackupName(time: time, kind: kind)
-            let manifest = BackupArchive.Manifest(
+            let manifest = DatabaseArchive.Manifest(
                 attempt: world.newID(), changeMark: changeMark, milliseconds: milliseconds, sequence: number,
                 isRecorded: required == nil ? nil : true, leftOut: leftOut)
             if try archive.write(name, files: services.map(\.member.name), in: copy, manifest) { return name }

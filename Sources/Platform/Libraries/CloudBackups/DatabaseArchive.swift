@@ -1,21 +1,21 @@
-import Daemon
+import BackupChunks
+package import Daemon
 import Glibc
 import JSON
 import NIOCore
-import PlatformKit
+package import PlatformKit
 package import VirtualDisk
-import VolumeBackups
 
 /// The backups of the cloud's database in the store. See Documentation/formats/cloud-backup.md.
-package struct BackupArchive: Sendable {
+package struct DatabaseArchive: Sendable {
     /// A backup exists once this is stored.
     package struct Manifest: StoredValue {
-        struct File: StoredValue {
-            let name: String
+        package struct File: StoredValue {
+            package let name: String
             /// The SHA-256 of each chunk.
             var chunks: [String] = []
 
-            var chunkNames: [String] { chunks.indices.map { "\(name)-\($0)" } }
+            package var chunkNames: [String] { chunks.indices.map { "\(name)-\($0)" } }
         }
 
         static let currentVersion = 1
@@ -24,27 +24,29 @@ package struct BackupArchive: Sendable {
         /// Tells its chunks from those of another node's attempt in the same second.
         let attempt: String
         /// What the services' rows looked like, and how long copying them took.
-        let changeMark: String
+        package let changeMark: String
         var milliseconds: Int64
         /// Above that of every earlier backup, and at least the trusted time in seconds. Without it, the name's time.
-        var sequence: Int64?
+        package var sequence: Int64?
         /// Whether the database has the sequence too; see `DatabaseSequence`.
         var isRecorded: Bool?
         package internal(set) var bytes: Int64 = 0
-        var files: [File] = []
+        package var files: [File] = []
         /// What a recovery would not bring back.
-        var leftOut: [StateTables.LeftOut]?
+        package var leftOut: [StateTables.LeftOut]?
     }
 
     /// A backup is missing, damaged or of a later release.
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
+
+        package init(description: String) { self.description = description }
     }
 
     /// The hidden container.
     package static let container = "cloud-backups"
 
-    let store: any DiskStore
+    package let store: any DiskStore
 
     package init(store: any DiskStore) { self.store = store }
 
@@ -52,7 +54,7 @@ package struct BackupArchive: Sendable {
     package func names() throws -> [BackupName] { try entries().map(\.name) }
 
     /// By the times in their names. This reads no manifest.
-    func namesByTime() throws -> [BackupName] {
+    package func namesByTime() throws -> [BackupName] {
         try objects(under: "backups/").compactMap { BackupName($0.dropFirst("backups/".count)) }.sorted()
     }
 
@@ -104,7 +106,7 @@ package struct BackupArchive: Sendable {
     }
 
     /// A chunk as it is stored, by its name within the backup.
-    func chunk(_ chunk: String, of name: BackupName, _ manifest: Manifest) throws -> [UInt8]? {
+    package func chunk(_ chunk: String, of name: BackupName, _ manifest: Manifest) throws -> [UInt8]? {
         try get("chunks/\(name)/\(manifest.attempt)/\(chunk)", of: name).map { Array($0.readableBytesView) }
     }
 
@@ -112,7 +114,7 @@ package struct BackupArchive: Sendable {
         do { return try store.get(object) } catch DiskError.corrupt { throw Self.damaged(name) }
     }
 
-    static func unpack(
+    package static func unpack(
         _ files: [Manifest.File], of name: BackupName, to directory: String, chunk: (String) throws -> [UInt8]?
     ) throws {
         for file in files {
@@ -127,7 +129,7 @@ package struct BackupArchive: Sendable {
     }
 
     /// Deletes the backups that have expired, and what interrupted ones have left a day ago or more.
-    func prune(days: Int, clock: WallClock) throws {
+    package func prune(days: Int, clock: WallClock) throws {
         let now = clock.earliestSeconds
         let latest = Int64(clock.latestTicks / WallClock.ticksPerSecond)
         let expired = BackupName.expired(among: try entries(), days: days, now: now, latest: latest)
@@ -155,7 +157,7 @@ package struct BackupArchive: Sendable {
         return names
     }
 
-    static func damaged(_ name: BackupName) -> Failure {
+    package static func damaged(_ name: BackupName) -> Failure {
         Failure(description: "the backup \(name) is damaged. Choose another from `ringfort cloud backup list`")
     }
 }

@@ -2,11 +2,11 @@ import Daemon
 import Glibc
 
 /// A directory for copies of the databases. One process uses it at a time, and empties it before and after.
-struct ScratchFolder {
+package struct ScratchFolder {
     private let path: String
 
     /// Waits for any other user of the directory.
-    static func use<Result>(_ path: String, _ body: (ScratchFolder) throws -> Result) throws -> Result {
+    package static func use<Result>(_ path: String, _ body: (ScratchFolder) throws -> Result) throws -> Result {
         mkdir(path, 0o700)
         let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
@@ -21,7 +21,7 @@ struct ScratchFolder {
     }
 
     /// An empty directory in it.
-    func part(_ name: String) throws -> String {
+    package func part(_ name: String) throws -> String {
         let part = "\(path)/\(name)"
         Self.remove(part)
         guard mkdir(part, 0o700) == 0 else { throw FileError(operation: "create", path: part, code: errno) }

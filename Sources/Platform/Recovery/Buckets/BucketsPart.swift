@@ -1,6 +1,6 @@
 import Access
 import ClusterMap
-package import CloudBackups
+import CloudBackups
 import Daemon
 package import JSON
 package import LocalNode

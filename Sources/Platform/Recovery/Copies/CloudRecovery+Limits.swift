@@ -1,3 +1,4 @@
+import CloudBackups
 import PlatformKit
 import SQL
 import VolumeBackups
@@ -86,7 +87,7 @@ extension CloudRecovery {
                 try revoke(in: lost, asIn: directory, recovery)
                 return note("it is later than --at, and only its revocations count")
             } catch BackupError.damaged {
-            } catch is BackupArchive.Failure {
+            } catch is DatabaseArchive.Failure {
             } catch {
                 // An intruder can have added the copy, so there must be a way past it.
                 guard recovery.request.liftsRevocations else {

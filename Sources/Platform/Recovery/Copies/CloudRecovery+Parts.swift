@@ -1,3 +1,4 @@
+import CloudBackups
 package import PlatformKit
 import VolumeBackups
 

@@ -1,3 +1,4 @@
+package import CloudBackups
 package import Cryptography
 import Encoding
 package import PlatformKit
@@ -85,7 +86,7 @@ package struct CloudRecovery {
                     try archive.read(entry, manifest, to: folder.part("restored"))
                     for file in manifest.parts ?? [] { try archive.copy(of: file, in: entry).forEach { _ in } }
                     return Source(entry: entry, manifest: manifest, damaged: damaged)
-                } catch BackupError.damaged {} catch is BackupArchive.Failure {}
+                } catch BackupError.damaged {} catch is DatabaseArchive.Failure {}
                 damaged.append(entry.name)
             }
             throw BackupError.damaged("All backups of the cloud's database at the target are damaged.")

@@ -1,3 +1,4 @@
+package import CloudBackups
 import Daemon
 import JSON
 import PlatformKit
@@ -27,7 +28,7 @@ package struct OffsiteArchive: Sendable {
         static let currentVersion = 1
 
         var version = currentVersion
-        let files: [BackupArchive.Manifest.File]
+        let files: [DatabaseArchive.Manifest.File]
         /// In hexadecimal, by their purpose.
         let keys: [String: [String]]
         package let target: Target
@@ -78,7 +79,7 @@ package struct OffsiteArchive: Sendable {
 
     /// Writes its files to a directory, and checks every chunk.
     func read(_ entry: Entry, _ manifest: Manifest, to directory: String) throws {
-        try BackupArchive.unpack(manifest.files, of: entry.name, to: directory) {
+        try DatabaseArchive.unpack(manifest.files, of: entry.name, to: directory) {
             try repository.get("\(Self.chunks)\(entry)/\($0)")
         }
     }

@@ -1,3 +1,4 @@
+package import CloudBackups
 import Daemon
 import Encoding
 package import PlatformKit
@@ -198,7 +199,7 @@ package final class OffsiteCopies: Sendable {
             // A target that cannot even be read has its own finding.
             if !found.isEmpty, goesOn(), (try? target.endpoint.probe()) != nil { failures += found }
         }
-        guard failures.isEmpty else { throw BackupArchive.Failure(description: failures.joined(separator: " ")) }
+        guard failures.isEmpty else { throw DatabaseArchive.Failure(description: failures.joined(separator: " ")) }
     }
 
     /// Returns what has failed.
@@ -279,7 +280,7 @@ package final class OffsiteCopies: Sendable {
                 if (try? target.endpoint.probe()) != nil { failures.append(Self.describe(error, at: target)) }
             }
         }
-        guard failures.isEmpty else { throw BackupArchive.Failure(description: failures.joined(separator: " ")) }
+        guard failures.isEmpty else { throw DatabaseArchive.Failure(description: failures.joined(separator: " ")) }
     }
 
     private func readNewest(at target: Target, before time: Int64) throws -> Newest? {
@@ -304,7 +305,7 @@ package final class OffsiteCopies: Sendable {
     private func copy(_ name: BackupName, of backups: CloudBackups, to target: Target, goesOn: () -> Bool) throws
         -> [String]
     {
-        guard let local = try backups.archive.manifest(of: name) else { throw BackupArchive.damaged(name) }
+        guard let local = try backups.archive.manifest(of: name) else { throw DatabaseArchive.damaged(name) }
         let recoverable = backups.recoverable.map(\.member.name)
         let record = try RecoveryRecord.read(from: backups.archive)
         let predecessors = record?.predecessors ?? []
@@ -329,7 +330,7 @@ package final class OffsiteCopies: Sendable {
         try archive.write(entry, manifest, now: backups.world.now / Moment.second) { chunkName in
             guard goesOn() else { throw Fault.ending }
             guard let chunk = try backups.archive.chunk(chunkName, of: name, local) else {
-                throw BackupArchive.damaged(name)
+                throw DatabaseArchive.damaged(name)
             }
             return chunk
         }

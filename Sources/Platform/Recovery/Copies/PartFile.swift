@@ -1,3 +1,4 @@
+import CloudBackups
 import JSON
 import PlatformKit
 import VolumeBackups
@@ -38,7 +39,7 @@ package struct PartFile: StoredValue {
         try export { record in
             let line = record.encoded
             guard line.count <= maxRecordBytes else {
-                throw BackupArchive.Failure(description: "a record has more than \(maxRecordBytes) bytes")
+                throw DatabaseArchive.Failure(description: "a record has more than \(maxRecordBytes) bytes")
             }
             pending += line
             pending.append(newline)

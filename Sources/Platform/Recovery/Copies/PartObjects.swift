@@ -1,3 +1,4 @@
+import CloudBackups
 import Cryptography
 import Daemon
 import Encoding

@@ -1,3 +1,4 @@
+package import CloudBackups
 import JSON
 import NIOCore
 package import PlatformKit
@@ -53,22 +54,22 @@ package struct RecoveryRecord: StoredValue {
     package var command: String { "ringfort cloud recover \(target)\(isDrill ? " --drill" : "")" }
 
     /// `nil` if there has been no recovery.
-    package static func read(from archive: BackupArchive) throws -> RecoveryRecord? {
+    package static func read(from archive: DatabaseArchive) throws -> RecoveryRecord? {
         guard let bytes = try archive.store.get(object) else { return nil }
         let json = try JSONValue(parsing: bytes.readableBytesView)
         guard json["version"]?.integer == currentVersion else {
-            throw BackupArchive.Failure(description: "a later version of Ringfort has begun a recovery on this cloud")
+            throw DatabaseArchive.Failure(description: "a later version of Ringfort has begun a recovery on this cloud")
         }
         return try json.read(as: Self.self)
     }
 
-    package func write(to archive: BackupArchive) throws {
+    package func write(to archive: DatabaseArchive) throws {
         var record = self
         record.plan = plan.abridged
         let (text, old) = (ByteBuffer(string: record.stored.text), try archive.store.get(Self.object))
         guard
             try archive.store.put(Self.object, text, if: old.map { .unchanged($0) } ?? .absent)
                 || archive.store.get(Self.object) == text
-        else { throw BackupArchive.Failure(description: "another recovery is running on this cloud") }
+        else { throw DatabaseArchive.Failure(description: "another recovery is running on this cloud") }
     }
 }

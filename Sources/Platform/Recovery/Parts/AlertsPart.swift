@@ -1,5 +1,5 @@
 import Alerts
-package import CloudBackups
+import CloudBackups
 package import JSON
 package import LocalNode
 package import PlatformKit

@@ -1,5 +1,5 @@
 package import AuditLog
-package import CloudBackups
+import CloudBackups
 package import JSON
 package import PlatformKit
 import VolumeBackups

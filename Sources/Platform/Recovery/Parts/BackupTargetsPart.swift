@@ -1,4 +1,4 @@
-package import CloudBackups
+import CloudBackups
 package import JSON
 package import PlatformKit
 package import VolumeBackups

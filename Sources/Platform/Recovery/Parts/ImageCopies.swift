@@ -1,4 +1,4 @@
-package import CloudBackups
+import CloudBackups
 import Daemon
 package import Images
 package import JSON

@@ -1,5 +1,5 @@
 import Access
-package import CloudBackups
+import CloudBackups
 import ClusterMap
 import Daemon
 import Diagnostics

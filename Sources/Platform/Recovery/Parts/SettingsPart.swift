@@ -1,5 +1,5 @@
 package import Access
-package import CloudBackups
+import CloudBackups
 package import ClusterMap
 package import JSON
 package import LocalNode

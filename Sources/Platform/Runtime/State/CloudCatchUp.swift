@@ -133,7 +133,7 @@ struct CloudCatchUp {
     private func hasArchive() throws -> Bool {
         let deadline = ContinuousClock.now + .seconds(member.map.peers.isEmpty ? 10 : 5)
         while true {
-            do { return try proxy.stores(in: BackupArchive.container).first() != nil } catch {
+            do { return try proxy.stores(in: DatabaseArchive.container).first() != nil } catch {
                 guard ContinuousClock.now < deadline else { throw error }
                 usleep(100_000)
             }

@@ -31,11 +31,11 @@ package struct CloudTables: Sendable {
         package var consistent: [UInt8] { policies().filter { !$0.isEventual }.map(\.index).sorted() }
 
         /// In the policy with the lowest number, so that a new default policy hides no backups.
-        package func archive() throws -> BackupArchive {
+        package func archive() throws -> DatabaseArchive {
             guard let policy = consistent.first else {
                 throw CommandError("the store has no strongly consistent storage policy for the backups")
             }
-            return BackupArchive(store: open(BackupArchive.container, policy))
+            return DatabaseArchive(store: open(DatabaseArchive.container, policy))
         }
 
         /// Reads an object through this node's proxy, as the services and guests' disks do. It is written once.

@@ -1,0 +1,2 @@
+// Backups are made of chunks, and fail with their error.
+@_exported public import BackupChunks
