@@ -7,6 +7,7 @@ import TestDatabases
 import Testing
 
 @testable import Identity
+@testable import Monitoring
 @testable import PlatformKit
 
 private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }

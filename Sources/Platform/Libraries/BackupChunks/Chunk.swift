@@ -36,7 +36,7 @@ package struct ChunkHash: Hashable, Comparable, Sendable {
     package var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.length)
-        for word in [prefix, second, third, fourth] { bytes.append(word, length: 8) }
+        for word in [prefix, second, third, fourth] { withUnsafeBytes(of: word.bigEndian) { bytes += $0 } }
         return bytes
     }
 
