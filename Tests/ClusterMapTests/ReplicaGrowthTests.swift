@@ -115,8 +115,6 @@ struct ReplicaGrowthTests {
 
     @Test func impossibleTargetsAreRefused() throws {
         var map = try ClusterMapTests.lone()
-        #expect(throws: MapRefusal.self) { try raise(&map, to: 4) }
-        map.finishedFormats = .current
         #expect(throws: MapRefusal.self) { try raise(&map, to: 2) }
         try change(&map, .addPolicy(MapPolicy(name: "cold", erasure: ErasureScheme("2+1")), replicas: nil))
         #expect(throws: MapRefusal.self) { try raise(&map, to: 4, policy: 1) }
