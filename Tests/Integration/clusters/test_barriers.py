@@ -1,7 +1,6 @@
 """`workers run` and `rebalance wait`, on nodes whose workers would not run by themselves for an hour."""
 # run.py: level=ci part=cluster
 
-import json
 import unittest
 
 from harness.barriers import run_workers, sync_replicas
@@ -51,10 +50,10 @@ class WorkerTests(unittest.TestCase):
         self.assertIn("cannot be started", refusal(self.store, "workers", "run", "compactor-d1"))
 
     def test_a_pass_that_meets_an_error_fails(self):
-        denial = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::bucket/*"}
-        bucket = self.bucket_with_rule(Expiration={"Date": "2020-01-01T00:00:00Z"})
-        bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [denial]}))
-        self.assertRegex(refusal(self.store, "workers", "run", "lifecycle", "--wait"), "pass failed.*DeleteObject")
+        ringfort("policy", "create", "cold", "--data", self.store.data)
+        self.bucket_with_rule(Transitions=[{"Date": "2020-01-01T00:00:00Z", "StorageClass": "COLD"}])
+        ringfort("policy", "set", "cold", "--rename", "other", "--data", self.store.data)
+        self.assertRegex(refusal(self.store, "workers", "run", "lifecycle", "--wait"), "pass failed.*cannot move to")
 
     def test_a_slow_pass_outlasts_the_timeout(self):
         self.bucket_with_rule(Expiration={"Days": 1})
