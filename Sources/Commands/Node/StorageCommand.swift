@@ -48,7 +48,6 @@ struct StorageCommand: ServingCommand {
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
         try process.clock.start()
         let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, formats: identity.formats)
-        try directory.adopt(identity.formats, logger: process.logger)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
         let table = DeviceTable(rings)

@@ -223,6 +223,15 @@ class RingFileTests(unittest.TestCase):
         rule = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NewerNoncurrentVersions": 2}}
         s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
 
+    def test_a_storage_process_only_reads_the_cluster_directory(self):
+        # It may run as another user than the proxy, which could not open the files that it wrote.
+        cluster = Cluster(is_new=False)
+        self.addCleanup(cluster.remove)
+        cluster.create()
+        before = {path: path.read_bytes() for path in cluster.shared.iterdir() if path.is_file()}
+        cluster.storage[0].start()
+        self.assertEqual({path: path.read_bytes() for path in cluster.shared.iterdir() if path.is_file()}, before)
+
     def test_a_new_store_starts_finished(self):
         self.start()
         self.assertTrue(self.writes_the_newest_formats())
