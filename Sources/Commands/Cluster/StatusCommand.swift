@@ -54,9 +54,12 @@ private struct StatusReport {
             let capacity = Capacity(
                 map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
             let cloud = try HealthFile(directory).read(of: client.node)
-            let findings =
+            var findings =
                 try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
                 + LossHealth(client, in: directory, nodes: nodes).findings() + cloud.findings
+            // A rolling upgrade goes on when this report is healthy, and the next node could freeze that guest.
+            let diagnoses = try NodeDiagnosis.ask(nodes, CallClient(client.client, in: directory))
+            if let outdated = NodeDiagnosis.outdatedPeers(diagnoses) { findings.append(outdated) }
             let problems = findings.filter(\.isProblem)
             var report = AdminReport(
                 json(map, nodes, capacity, findings, cloud, process: client.node.process),

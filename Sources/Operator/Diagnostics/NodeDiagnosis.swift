@@ -44,7 +44,7 @@ package struct NodeDiagnosis: StoredValue {
     }
 
     /// This finds a guest's export on a host that is not upgraded yet, while the other nodes still serve it.
-    private static func outdatedPeers(_ reports: [String: NodeDiagnosis]) -> Finding? {
+    package static func outdatedPeers(_ reports: [String: NodeDiagnosis]) -> Finding? {
         let addresses = Set(reports.values.flatMap { $0.outdatedPeers ?? [] }).sorted()
         guard !addresses.isEmpty else { return nil }
         return .problem(

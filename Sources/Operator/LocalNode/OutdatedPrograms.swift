@@ -12,7 +12,8 @@ import StorageWire
 extension ClusterDirectory {
     /// Throws if starting this program here would freeze a guest, or cut the node off from the others. Changes nothing.
     package func refuseOutdatedPrograms() throws {
-        try refuseOutdatedExports()
+        // The directory's owner may not inspect a process that root has started.
+        try FileOwner.asCaller(refuseOutdatedExports)
         try refuseOutdatedNodes()
     }
 

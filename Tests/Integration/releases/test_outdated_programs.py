@@ -10,6 +10,7 @@ import socket
 import socketserver
 import struct
 import subprocess
+import tempfile
 import threading
 import unittest
 import uuid
@@ -86,6 +87,14 @@ class ExportTests(JoinTestCase):
         self.assertEqual(files(self.data), before)
         export.communicate()
         node.again("up")
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_root_finds_its_own_exports_of_a_service_users_directory(self):
+        data = self.enterContext(tempfile.TemporaryDirectory())
+        for path in shutil.copy(self.data / "cluster.json", data), data:
+            shutil.chown(path, "nobody")
+        export = start_export(self.addCleanup, self.scratch / "root", data, options=())
+        self.assertIn(f"  process {export.pid}\n", ringfort("upgrade", "check", "--data", data, check=False).stderr)
 
     def test_other_processes_do_not_count(self):
         start_export(self.addCleanup, self.scratch / "current", self.data, texts=(EVERY_RELEASE, SINCE_1_0))
@@ -197,7 +206,9 @@ class PeerTests(JoinTestCase):
             send_frame(connection, PROOF, hmac.digest(bytes.fromhex(identity["key"]), signed, "sha256"))
             self.assertIsNone(read_frame(connection))
         self.nodes[0].wait_for_log("Rejected a node, proxy or volume export of a release before 1.0")
-        self.assertIn("before 1.0 was rejected from 127.0.0.1", self.report("doctor"))
+        for command in "status", "doctor":
+            self.assertIn("before 1.0 was rejected from 127.0.0.1", self.report(command))
+        self.assertFalse(self.nodes[0].status()["healthy"])
 
 
 if __name__ == "__main__":
