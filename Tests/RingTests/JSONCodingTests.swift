@@ -19,7 +19,7 @@ import Testing
             let object = try JSONObject(from: decoder)
             disks = try object["disks"]
             isPaused = try object["paused", default: false]
-            port = try object["port", where: { $0 != 0 }]
+            port = try object["port", where: { (port: Int?) in port != 0 }]
         }
     }
 
