@@ -6,7 +6,7 @@ package enum IdentityQuestion: Hashable, Sendable {
     case accessKey([UInt8])
     /// Whether the container ACLs of this storage account may use names. See `IdentityAnswer(isYes:)`.
     case namesInAccount([UInt8])
-    /// See `IdentityProvider.has(_:now:)`. Nodes of 0.11 refuse it.
+    /// See `IdentityProvider.has(_:now:)`.
     case principal(IdentityPrincipal)
 }
 

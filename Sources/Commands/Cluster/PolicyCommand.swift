@@ -59,8 +59,6 @@ struct PolicyCommand: ParsableCommand {
             commandName: "create",
             abstract: "Create a storage policy.",
             discussion: """
-                All nodes must be reachable and run ringfort 0.3 or newer; 0.9 or newer for --erasure.
-
                 Example: ringfort policy create --data ./data precious --replicas 4 --alias gold
                 """)
         @OptionGroup var options: RunningStoreOptions

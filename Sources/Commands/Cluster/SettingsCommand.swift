@@ -56,9 +56,6 @@ struct SettingsCommand: ParsableCommand {
             commandName: "set",
             abstract: "Change a setting.",
             discussion: """
-                The first time a setting is changed in a cluster, all nodes must be reachable and run ringfort 0.5 or \
-                newer.
-
                 Example: ringfort settings set --data ./data read-only.accounts photos,videos
                 """)
         @OptionGroup var options: RunningStoreOptions
