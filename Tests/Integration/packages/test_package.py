@@ -135,7 +135,7 @@ class PackageTests(unittest.TestCase):
         command = command.replace("crash.log", f"{self.scratch}/crash.log").replace(
             "ringfort-*.debug", str(self.symbols)
         )
-        self.assertRegex(run("bash", "-o", "pipefail", "-c", command), r"(?m)^\$s4Main11CrashReportO5crash")
+        self.assertRegex(run("bash", "-o", "pipefail", "-c", command), r"(?m)^\$s4Node11CrashReportO5crash")
 
     def assert_has_licenses(self, read):
         for path, phrase in LICENSES.items():
