@@ -28,17 +28,7 @@ package struct Ringfort: ParsableCommand {
               ringfort bucket create photos
               ringfort sync ~/Pictures s3://photos
 
-            Make this machine a cloud, as root, and boot a server:
-
-              ringfort init
-              ringfort launch debian-13
-
-            Use a cloud from another machine:
-
-              ringfort login https://HOST:5000
-              ringfort server list
-              ringfort ls
-              ringfort status
+            \(cloudHelp)
 
             Use --help with any command for details, and --json for output that scripts can parse. To install shell \
             completion:
@@ -60,6 +50,25 @@ package struct Ringfort: ParsableCommand {
         ])
 
     private static var services: [ServiceCommands] { ServiceRegistry.commands }
+
+    private static var cloudHelp: String {
+        guard !ServiceRegistry.isStoreOnly else {
+            return "This build has only the store. `make run-cloud` builds the commands for images, volumes and servers."
+        }
+        return """
+            Make this machine a cloud, as root, and boot a server:
+
+              ringfort init
+              ringfort launch debian-13
+
+            Use a cloud from another machine:
+
+              ringfort login https://HOST:5000
+              ringfort server list
+              ringfort ls
+              ringfort status
+            """
+    }
 
     private static let secretOptions: Set = [
         "--admin-password", "--admin-secret-key", "--bucket-key", "--key", "--metrics-token", "--peer-secret",

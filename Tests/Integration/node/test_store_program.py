@@ -11,6 +11,7 @@ from harness.dashboard_client import Cloud
 from harness.mode import IS_FULL
 from harness.ringfort import BINARY, ROOT, ringfort
 from harness.s3 import connect
+from harness.volume_api import VolumeAPI
 from harness.waiting import eventually
 
 STORE_PROGRAM = BINARY.with_name("ringfort-store")
@@ -86,6 +87,26 @@ class StoreProgramTests(unittest.TestCase):
         done = self.command(*self.node.arguments)
         self.assertEqual(done.returncode, 1)
         self.assertIn("use `make run-cloud`", done.stderr)
+
+    def test_a_whole_cloud_that_has_lost_its_database_is_left_to_the_whole_program(self):
+        self.node.binary = BINARY
+        self.node.start()
+        volume = VolumeAPI(self.node, self.node.cloud_port).make("volume", size=1)
+        self.assertEqual(self.node.stop(), 0)
+        for file in self.node.data.glob("cloud/*.db*"):
+            file.unlink()
+
+        done = self.command(*self.node.arguments)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("use `make run-cloud`", done.stderr)
+        self.node.start()
+        self.assertIn(volume, ringfort("volume", "list", "--data", self.node.data).stdout)
+
+    def test_its_help_suggests_only_its_own_commands(self):
+        text = self.command("--help").stdout
+        suggested = set(re.findall(r"^  ringfort (\w+)", text, re.M))
+        self.assertIn("up", suggested)
+        self.assertLessEqual(suggested, set(re.findall(r"^  (\w+)  +\w", text, re.M)))
 
     def test_options_of_the_whole_cloud_are_refused(self):
         for options in (["--hypervisor"], ["--virt-type", "qemu"], ["--cloud-database", "postgresql://a@127.0.0.1/b"]):

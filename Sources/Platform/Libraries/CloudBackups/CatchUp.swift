@@ -37,6 +37,12 @@ package struct CatchUp {
 
     package var hasBackups: Bool { !history.entries.isEmpty }
 
+    /// Whether the newest backup has databases of services that this program lacks.
+    package var hasUnknownServices: Bool { !Set(newestServices).isSubset(of: backups.services.map(\.name)) }
+
+    /// A damaged manifest names none.
+    private var newestServices: [String] { history.entries.first { !$0.services.isEmpty }?.services ?? [] }
+
     /// Whether a release up to 0.11 has taken a backup well after this time, in seconds since 1970.
     package func hasEarlierReleaseRun(since time: Int64) -> Bool {
         history.entries.contains { !$0.isRecorded && !$0.services.isEmpty && $0.sequence > time + 60 }
@@ -56,8 +62,7 @@ package struct CatchUp {
         func candidates() throws -> [BackupName] { try isEmpty() ? history.entries.map(\.name) : newer() }
 
         let lost = try missingServices()
-        // A damaged manifest names none.
-        let known = history.entries.first { !$0.services.isEmpty }?.services ?? []
+        let known = newestServices
         let expected = lost.filter { known.contains($0.member.name) }
         var outcome: Outcome?
         if !expected.isEmpty, expected.count < known.count, try newer().isEmpty {

@@ -19,6 +19,9 @@ package enum ServiceRegistry {
 
     package static var hostRole: any HostRole.Type { all.compactMap { $0.hostRole }.first ?? StoreOnlyHost.self }
 
+    /// Whether the program lacks the services that run guests.
+    package static var isStoreOnly: Bool { hostRole == StoreOnlyHost.self }
+
     /// Whether nodes may share a database. Each backs all of it up, so each needs every service.
-    static var mayShareDatabase: Bool { hostRole != StoreOnlyHost.self }
+    static var mayShareDatabase: Bool { !isStoreOnly }
 }

@@ -95,6 +95,10 @@ struct CloudCatchUp {
         var catchUp = CatchUp(withoutArchive: backups)
         do {
             try waiting(as: Self.storeFailure, seconds: 1) { if try hasArchive() { catchUp = try CatchUp(backups) } }
+            // Its next backup would pass for the whole cloud, and hide the other services' rows.
+            if ServiceRegistry.isStoreOnly, catchUp.hasUnknownServices {
+                throw StoreOnlyHost.lacks("the backup of the services' database in this store")
+            }
             catchUp.hasLostGuests = isFromDisks && member.map.peers.isEmpty
             if !isEmpty || !isOptional || isFromDisks {
                 if isLost, isNewAddress, catchUp.hasBackups { try requireNoOtherNode() }
