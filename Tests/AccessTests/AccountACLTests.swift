@@ -26,6 +26,7 @@ import Testing
         (#"{"owner":[]}"#, #"Key "owner" not recognized"#),
         (#"{"admin":"a"}"#, #"Value for key "admin" must be a list"#),
         (#"{"admin":[1]}"#, #"Elements of "admin" list must be strings"#),
+        (#"{"admin":[007]}"#, #"Elements of "admin" list must be strings"#),
     ])
     func refuses(_ raw: String, _ reason: String) {
         let text = "X-Account-Access-Control invalid: \(reason)\n\nInput: \(raw)\n"

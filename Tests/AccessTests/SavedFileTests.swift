@@ -43,9 +43,11 @@ import Testing
     }
 
     @Test(arguments: ["012345678901", "1.10", "+1", ".5", "1.", "1e999", "-0", "12", "1.5"])
-    func numbersKeepTheirText(_ text: String) throws {
-        let value = try JSONDocument.parse(Array(text.utf8))
+    func numbersKeepTheirTextOnlyInConditions(_ text: String) throws {
+        let document = try JSONDocument.parse(Array(#"{"Condition": {"a": [\#(text)]}, "Action": \#(text)}"#.utf8))
+        let value = try #require(document["Condition"]?["a"]?.array?.first)
         #expect(value.string ?? value.text == text)
+        #expect(document["Action"]?.double == Double(text))
     }
 
     @Test func valuesNestEightDeep() {

@@ -16,6 +16,8 @@ package enum JSONDocument {
         parser.allowsRepeatedNames = allowsRepeatedKeys
         // Stored policies may have them.
         parser.allowsLooseNumbers = true
+        // The conditions of policies and of upload forms compare a number's text.
+        parser.membersWithSpelledNumbers = ["condition", "conditions"]
         do { return try parser.document() } catch { throw Malformed(error, in: text) }
     }
 }

@@ -48,9 +48,12 @@ package struct JSONParser: Sendable {
     var values = 0
     /// Whether an object may have the same name twice.
     package var allowsRepeatedNames = true
-    /// Whether numbers may also have the forms `+1`, `.5` and `1.`. A number that would be written differently,
-    /// such as `1.10` or `007`, is then read as a string, because a policy's conditions compare its spelling.
+    /// Whether numbers may also have the forms `+1`, `.5` and `1.`, and be infinite.
     package var allowsLooseNumbers = false
+    /// Within members of these lower-case names, a number that would be written differently, such as `1.10` or `007`,
+    /// is read as a string.
+    package var membersWithSpelledNumbers: [String] = []
+    private var keepsSpelling = false
 
     package init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
         self.bytes = bytes
@@ -130,7 +133,10 @@ package struct JSONParser: Sendable {
             }
             skipSpace()
             guard take(UInt8(ascii: ":")) else { throw error(.expectedColon) }
+            let outer = keepsSpelling
+            if membersWithSpelledNumbers.contains(where: { $0 == name.lowercased() }) { keepsSpelling = true }
             members.append(JSONMember(name, try value(depth: depth + 1)))
+            keepsSpelling = outer
             skipSpace()
             if take(UInt8(ascii: "}")) { return .object(members) }
             guard take(UInt8(ascii: ",")) else { throw error(.expectedObjectEnd) }
@@ -228,10 +234,15 @@ package struct JSONParser: Sendable {
         let start = offset
         if allowsLooseNumbers { try skipLooseNumber() } else { try skipNumber() }
         let text = String(decoding: bytes[start..<offset], as: UTF8.self)
-        let number = Int(text).map(JSONValue.integer) ?? Double(text).flatMap { $0.isFinite ? .number($0) : .none }
-        if allowsLooseNumbers, number?.text != text { return .string(text) }
-        guard let number else { throw error(.numberOutOfRange) }
-        return number
+        let number: JSONValue
+        if let integer = Int(text) {
+            number = .integer(integer)
+        } else if let double = Double(text), double.isFinite || allowsLooseNumbers {
+            number = .number(double)
+        } else {
+            throw error(.numberOutOfRange)
+        }
+        return keepsSpelling && number.text != text ? .string(text) : number
     }
 
     private mutating func skipNumber() throws(JSONError) {
