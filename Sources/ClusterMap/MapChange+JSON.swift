@@ -78,7 +78,9 @@ extension MapChange: Decodable {
             self = try .addPolicy(object["policy"], replicas: replicas)
         case "change-policy": self = try .changePolicy(name: object["name"], object["policy"])
         case "set-cloud-database":
-            let database = try object.has("database") ? object.parse("database", with: CloudDatabase.init) : nil
+            // Only an explicit null makes the map forget the node's database.
+            let isNull = try JSONValue(from: decoder)["database"] == .null
+            let database = try isNull ? nil : object.parse("database", with: CloudDatabase.init) as CloudDatabase
             self = try .setCloudDatabase(node: object["node"], database, force: force)
         case "set-control-plane": self = try .setControlPlane(node: object["node"], joins: object["joins"])
         case "move-control-role": self = try .moveControlRole(from: object["from"], to: object["to"])

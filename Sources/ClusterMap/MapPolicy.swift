@@ -62,7 +62,7 @@ package struct MapPolicy: Decodable, Equatable, Sendable {
 
     package init(from decoder: any Decoder) throws {
         let object = try JSONObject(from: decoder)
-        let erasure = try object.has("erasure") ? object.parse("erasure") { ErasureScheme($0) } : nil
+        let erasure = try object.has("erasure") ? object.parse("erasure") { ErasureScheme($0) } as ErasureScheme : nil
         let allowed = erasure == nil ? [Self.eventual, Self.strong] : [Self.strong]
         let consistency: String = try object["consistency", where: allowed.contains]
         try self.init(

@@ -29,6 +29,9 @@ import Testing
     @Test(arguments: [
         (#"{"change": "remove-node", "name": "one", "force": "true"}"#, "'force' is not of type 'boolean'"),
         (#"{"change": "forget-nodes", "names": ["one", 2]}"#, "'names[1]' is not of type 'string'"),
+        (#"{"change": "set-cloud-database", "node": "one"}"#, "'database' is missing"),
+        (#"{"change": "set-cloud-database", "node": "one", "database": "x"}"#, "'database' has an invalid value"),
+        (#"{"change": "add-policy", "policy": {"erasure": "x"}}"#, "'policy.erasure' has an invalid value"),
         (
             #"{"change": "add-device", "node": "one", "device": {"name": "d", "path": "/d", "weight": 1, "size": "5"}}"#,
             "'device.size' is not of type 'integer'"
