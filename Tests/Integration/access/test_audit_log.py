@@ -668,7 +668,8 @@ class ClusterTests(JoinTestCase):
 
         report, checkpoint = verify(one), self.scratch / "checkpoint.json"
         self.assertEqual({head["node"] for head in report["heads"]}, {"one", "two", "three"})
-        checkpoint.write_text(json.dumps(report))
+        # As PowerShell saves a command's output.
+        checkpoint.write_text(json.dumps(report), encoding="utf-16")
         self.assertTrue(verify(two, "--against", checkpoint)["intact"])
         report["heads"][0]["sequence"] += 100
         checkpoint.write_text(json.dumps(report))

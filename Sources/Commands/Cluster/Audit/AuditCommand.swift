@@ -1,7 +1,6 @@
 import Access
 import ArgumentParser
 import AuditLog
-import Daemon
 import Glibc
 import JSON
 import Login
@@ -112,10 +111,8 @@ struct AuditCommand: ParsableCommand {
         }
 
         private static func heads(in path: String) throws -> [AuditLink] {
-            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 16 << 20) }) else {
-                throw CommandError("there is no file \(path)")
-            }
-            do { return try JSONValue(parsing: bytes).read(as: JSONObject.self)["heads"] } catch {
+            let text = try ProcessEnvironment.text(ofFile: path, limit: 16 << 20)
+            do { return try JSONValue(parsing: text.utf8).read(as: JSONObject.self)["heads"] } catch {
                 throw CommandError("\(path) is not the output of `ringfort audit verify --json`: \(error)")
             }
         }
