@@ -609,7 +609,8 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
     let fuzzed = optimized + ["Access", "Ring", "HTTPClient", "StorageWire", "DeviceLog", "ClusterMap", "VirtualDisk"]
     // Of two large modules only the parsers are compiled.
     let parsers = ["MultipartParser", "ParameterizedValue", "QueryParameters", "RangeHeader"]
-    let support = ["Text", "OperationError.swift", "Metadata/HeaderFields.swift"]
+    let text = ["ASCII", "ByteCursor", "HTTPDate+Parse", "SwiftTimestamp"].map { "Text/\($0).swift" }
+    let support = text + ["OperationError.swift", "Metadata/HeaderFields.swift"]
     let parts: [String: (sources: [String], dependencies: [Target.Dependency])] = [
         "Proxy": (
             parsers.map { "Gateway/HTTP/\($0).swift" } + support.map { "ObjectOperations/\($0)" },
