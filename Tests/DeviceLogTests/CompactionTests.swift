@@ -394,7 +394,7 @@ struct CompactionTests {
                 == .baseMismatch(newest: 5))
         #expect(log.perform(.delete(key(1), timestamp: 5)).isStored)
         #expect(log.put(1, at: 5) == .superseded(newest: 5))
-        #expect(log.perform(conditional).isStored)
+        #expect(log.put(1, at: 9).isStored)
         let long = Row(name: [UInt8](repeating: 97, count: 2000), timestamp: 1)
         #expect(log.perform(.row(table(1), long)) == .failed(.tooLarge))
         #expect(log.perform(.tableInfo(table(1), transform: { _, _ in .refuse(code: 7) })) == .refused(code: 7))

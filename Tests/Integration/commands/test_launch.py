@@ -339,7 +339,8 @@ class LaunchTests(UserTestCase):
         for message, *arguments in (
             ("is not in the catalog", "theirs"),
             ("is a private key", "disk.img", "--key", "key"),
-            ("exactly one OpenSSH public key", "disk.img", "--key", "disk.img"),
+            ("is not text", "disk.img", "--key", "disk.img"),
+            ("exactly one OpenSSH public key", "disk.img", "--key", "/etc/os-release"),
             ("there is no flavor", "disk.img", "--flavor", "huge"),
             ("there is no network", "disk.img", "--network", "none"),
             ("no valid login name", "disk.img", "--user=-oProxyCommand"),

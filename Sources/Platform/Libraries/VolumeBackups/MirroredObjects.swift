@@ -59,7 +59,11 @@ package struct MirroredObjects: Sendable {
         // Under object lock only the first version counts, so a further one would repair nothing.
         guard try repository.locks == nil || repository.size(of: bad) == nil else { return }
         try? repository.replace(bad, bytes)
-        if try repository.get(good.name) == nil { try repository.delete(bad) }
+        guard try repository.get(good.name) != nil else { return try repository.delete(bad) }
+        // The bucket refuses a lock that has ended.
+        if let locks = repository.locks, let end = try locks.end(of: good.name) {
+            _ = try? locks.extend(bad, until: end)
+        }
     }
 
     /// When the object's lock ends, in seconds since 1970; `nil` if it has none.
