@@ -21,13 +21,13 @@ package final class RecoveryAssembly: ServiceAssembly {
     }
 
     package func open(_ context: ServiceContext, parts: Parts) throws {
-        let proxy = context.proxy
+        let (proxy, parts) = (context.proxy, parts.section("offsite copies"))
         let copies = try context.tables.offsiteCopies(
             to: targets, in: proxy.cloudStores, clock: proxy.clock.forServices
         ) {
             proxy.cloudBackupDays
         }
-        context.health.watch(try parts.startTasks("offsite copies") { try copies.chores.start(logger: context.logger) })
+        context.health.watch(try parts.startTasks { try copies.chores.start(logger: context.logger) })
         try parts.startChecks([copies.healthCheck, copies.lagCheck], on: context.health)
     }
 

@@ -66,9 +66,11 @@ class ReleasedBackupsTests(unittest.TestCase):
         self.assertEqual({key for (key,) in references}, set(cloud.keys()))
 
         cloud.finish_upgrade()
-        self.assert_restores(IDS["orphan"], IMAGE)
+        restored = api.make("volume", backup_id=IDS["orphan"])
+        self.assert_holds(restored, IMAGE)
+        needed = {new, cloud.key_of(restored)}
         api.delete("backup", IDS["orphan"])
-        eventually(lambda: set(cloud.keys()) == {new}, "the backup's key is released", pause=0.5)
+        eventually(lambda: set(cloud.keys()) == needed, "the backup's key is released", pause=0.5)
         eventually(lambda: not cloud.key_triggers(), "the triggers are dropped", pause=0.5)
 
     def test_a_new_cloud_recovers_from_the_target(self):
