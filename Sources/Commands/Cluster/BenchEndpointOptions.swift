@@ -51,7 +51,7 @@ struct BenchEndpointOptions: ParsableArguments {
             throw ValidationError("The endpoint must be an http or https URL without credentials, a path or a query.")
         }
         guard let accessKey = accessKey ?? variable("AWS_ACCESS_KEY_ID"),
-            let secret = try secretFile.map(ProcessEnvironment.contents(ofFile:)) ?? variable("AWS_SECRET_ACCESS_KEY")
+            let secret = try secretFile.map(ProcessEnvironment.secret(inFile:)) ?? variable("AWS_SECRET_ACCESS_KEY")
         else {
             throw ValidationError(
                 "No keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or pass --access-key and --secret-key-file.")

@@ -32,6 +32,15 @@ package enum ProcessEnvironment {
         return String(decoding: bytes, as: UTF8.self)
     }
 
+    /// Reads a secret from a file, or from standard input for `-`. Spaces can belong to it, so they only get a warning.
+    package static func secret(inFile path: String) throws -> String {
+        let secret = try contents(ofFile: path == "-" ? "/dev/stdin" : path)
+        if secret.trimmed != secret {
+            Terminal.say("Warning: \(path) begins or ends with white space, which counts as part of the secret")
+        }
+        return secret
+    }
+
     /// Reads a text file with the rights of the user who runs the command.
     package static func text(ofFile path: String, limit: Int) throws -> String {
         guard let text = try FileOwner.asCaller({ try TextFile.read(path, limit: limit) }) else {

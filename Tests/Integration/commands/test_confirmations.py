@@ -114,8 +114,9 @@ class TerminalTests(CommandTestCase):
     def test_deleting_keys_and_users(self):
         user = ("photos:ann", "--data", self.store.data)
         self.command("user", "create", *user)
-        self.write({"secret": b"long enough"})
-        self.command("key", "create", *user, "--access-key", "app", "--secret-key-file", "secret")
+        self.write({"secret": b"long enough \n"})
+        created = self.command("key", "create", *user, "--access-key", "app", "--secret-key-file", "secret")
+        self.assertIn(b"ends with white space", created.stderr)
         self.assert_asks("the key app", ("key", "delete", *user, "app"), lambda: self.json("key", "list", *user))
         self.assert_asks("the user", ("user", "delete", *user), lambda: self.json("user", "list", *user[1:]))
 

@@ -74,7 +74,7 @@ struct RemoteCommand: ParsableCommand {
                 allowsUnencrypted: allowUnencrypted ?? old?.allowsUnencrypted ?? false,
                 rateLimit: rateLimit == 0 ? nil : rateLimit.map { Int($0) } ?? old?.rateLimit)
             remote.sharesDeletes = shareDeletes ?? old?.sharesDeletes ?? false
-            let secret = try ProcessEnvironment.contents(ofFile: secretKeyFile == "-" ? "/dev/stdin" : secretKeyFile)
+            let secret = try ProcessEnvironment.secret(inFile: secretKeyFile)
             let keys = ObjectKeys(clusterKey: try ClusterDirectory(options.data).open().accessKey)
             try remote.setCredentials(accessKey: accessKey, secretKey: secret, keys: keys)
             try options.ask { client in

@@ -47,7 +47,7 @@ struct KeyCommand: ParsableCommand {
         }
 
         func run() throws {
-            let text = try secretKeyFile.map { try ProcessEnvironment.contents(ofFile: $0 == "-" ? "/dev/stdin" : $0) }
+            let text = try secretKeyFile.map(ProcessEnvironment.secret(inFile:))
             try options.show(
                 AddKey(name: name.text, project: project, accessKey: accessKey, secretKey: text ?? secretKey))
         }

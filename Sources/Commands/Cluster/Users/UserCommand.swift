@@ -54,7 +54,7 @@ struct UserCommand: ParsableCommand {
         }
 
         func read() throws -> String? {
-            try keyFile.map { try ProcessEnvironment.contents(ofFile: $0 == "-" ? "/dev/stdin" : $0) } ?? key
+            try keyFile.map(ProcessEnvironment.secret(inFile:)) ?? key
         }
     }
 
