@@ -3,7 +3,6 @@ import Testing
 
 @testable import Alerts
 
-
 struct AlertDecisionTests {
     /// A sending node with one channel.
     private struct Sender {

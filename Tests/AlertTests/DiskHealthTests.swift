@@ -8,7 +8,6 @@ import Testing
 @testable import Alerts
 @testable import Diagnostics
 
-
 struct DiskHealthTests {
     private static let failingATA = """
         {"model_name": "Disk", "serial_number": "S1", "smart_status": {"passed": false}, "ata_smart_attributes": {"table": [

@@ -4,7 +4,6 @@ import Testing
 
 @testable import AuditLog
 
-
 struct AuditDeedsTests {
     private let ann = AuditSender(project: "photos", user: "ann")
 

@@ -10,7 +10,6 @@ import Testing
 
 @testable import AuditLog
 
-
 private final class MemoryStore: AuditStore {
     let objects = Mutex<[String: [UInt8]]>([:])
     let listed = Mutex(0)

@@ -190,7 +190,16 @@ def measure_backup(store: Cloud, volumes: Volumes, mebibytes: int) -> None:
     url = credentials["AWS_ENDPOINT_URL"]
     secret.write_text(credentials["AWS_SECRET_ACCESS_KEY"])
     client("PUT", "/backups")
-    target = ["--s3", url, "--bucket", "backups", "--user", credentials["AWS_ACCESS_KEY_ID"], "--secret-key-file", secret]
+    target = [
+        "--s3",
+        url,
+        "--bucket",
+        "backups",
+        "--user",
+        credentials["AWS_ACCESS_KEY_ID"],
+        "--secret-key-file",
+        secret,
+    ]
     ringfort("volume", "backup-target", "add", "bench", "--data", store.data, "--default", "--no-encrypt", *target)
     restic = ["restic", "--quiet", "--no-cache", "--repo", f"s3:{url}/restic"]
     environment = {**os.environ, **credentials, "RESTIC_PASSWORD": "bench"}

@@ -50,7 +50,8 @@ struct PostgreSQLDump {
                 environment: inherited + connection.map { "\($0)=\($1)" },
                 descriptors: [stream: .duplicate(file.descriptor)], isolation: .none)
         } catch {
-            throw CommandError("cannot run \(program): \(CommandError.systemText(error.code)). Install postgresql-client")
+            throw CommandError(
+                "cannot run \(program): \(CommandError.systemText(error.code)). Install postgresql-client")
         }
         guard child.wait() else { throw CommandError("\(program) failed; see its message above") }
     }

@@ -27,7 +27,8 @@ extension CloudSession {
     }
 
     /// The id of the only one among `all` with this id or name.
-    package static func choose<ID: TextKey>(_ wanted: String, among all: [(id: ID, name: String?)], _ kind: String) throws
+    package static func choose<ID: TextKey>(_ wanted: String, among all: [(id: ID, name: String?)], _ kind: String)
+        throws
         -> ID
     {
         let found = all.first { $0.id == ID(wanted) }.map { [$0] } ?? all.filter { $0.name == wanted }

@@ -96,7 +96,8 @@ package final class CloudSession {
     }
 
     /// Sends `length` bytes, which `next` returns piece by piece.
-    package func upload(_ service: Service, _ path: String, length: Int64, next: @escaping () throws -> [UInt8]?) throws {
+    package func upload(_ service: Service, _ path: String, length: Int64, next: @escaping () throws -> [UInt8]?) throws
+    {
         var request = try request(service, "PUT", path)
         request.headers.append(HTTPField("Content-Type", "application/octet-stream"))
         _ = try Self.exchange(request, .stream(length: length, next: next), client)

@@ -43,7 +43,9 @@ class RememberedSignerTests(S3TestCase):
 
     def test_a_changed_key_ends_its_urls(self):
         self.put("o")
-        ringfort("user", "create", "--data", self.store.data, f"{self.account}:temp", "--key", "old", "--role", ".admin")
+        ringfort(
+            "user", "create", "--data", self.store.data, f"{self.account}:temp", "--key", "old", "--role", ".admin"
+        )
         url = self.url("get_object", "o", user=(f"{self.account}:temp", "old"))
         until(self, lambda: self.status("GET", url) == 200, "the user is known")
         self.assertEqual(self.status("GET", url), 200)
