@@ -18,7 +18,7 @@ import uuid
 import botocore.exceptions
 from harness import isolation, remotes
 from harness import ringfort as processes
-from harness.barriers import fresh_report
+from harness.barriers import fresh_report, run_workers
 from harness.compute_api import ComputeAPI
 from harness.database_api import TABLES, Agents, DatabaseAPI
 from harness.mode import full_only
@@ -266,7 +266,8 @@ class ProjectTests(unittest.TestCase):
         headers = {"X-Auth-Token": user.token, "X-Account-Meta-Temp-URL-Key": "key"}
         self.assertEqual(call(self.store.port, "POST", f"/v1/AUTH_{user.project}", headers=headers).status, 204)
         self.store_user(user)
-        eventually(lambda: "volumes.rewind_history.project_id" in self.rows(user.project), "a history begins", pause=1)
+        run_workers(self.store, "volume-rewind")
+        self.assertIn("volumes.rewind_history.project_id", self.rows(user.project))
         return server, secret, bucket
 
     def test_a_purge_leaves_no_row_and_spares_the_neighbour(self):

@@ -10,6 +10,7 @@ import unittest.mock
 
 from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness.alert_receivers import MailServer, TokenEndpoint, Webhook
+from harness.barriers import run_workers
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.nodes import Node
 from harness.operating import Server, make_certificate, run, scratch_directory, use_small_rings
@@ -200,6 +201,7 @@ class CloudAlertTests(OnPostgreSQL, AlertTestCase):
         add = ("nightly", "--snapshot", "--tag", "typo", "--at", at, "--keep-last", 1)
         ringfort("schedule", "create", *add, "--data", cloud.data)
         ringfort("schedule", "run", "nightly", "--data", cloud.data, check=False)
+        run_workers(cloud, "health-refresh")
         self.expect("schedule-failed", FIRING)
         self.server.kill()
         self.expect("database-unavailable", FIRING)
@@ -209,6 +211,7 @@ class CloudAlertTests(OnPostgreSQL, AlertTestCase):
         self.expect("schedule-failed", FIRING)
         ringfort("schedule", "set", "nightly", "--all-servers", "--data", cloud.data)
         ringfort("schedule", "run", "nightly", "--data", cloud.data)
+        run_workers(cloud, "health-refresh")
         self.expect("schedule-failed", OVER)
 
 
@@ -230,9 +233,7 @@ class OffsiteAlertTests(AlertTestCase):
         def back_up(*words):
             ringfort("schedule", *words, "--data", cloud.data)
             ringfort("schedule", "run", "all", "--data", cloud.data)
-            # The check runs at every start.
-            cloud.stop()
-            cloud.start()
+            run_workers(cloud, "health-refresh")
 
         self.alert(cloud, "create", "hook", "--webhook", self.hook.url)
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
