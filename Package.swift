@@ -526,7 +526,7 @@ let package = Package(
         tests(
             "AuditLogTests",
             ["Access", "AuditLog", "Daemon", "Identities", "JSON", "LocalNode", "PlatformKit", logging]),
-        tests("NodeTests", ["SiteRecovery", "TestDatabases", "TestWorld", "TestRun"]),
+        tests("NodeTests", ["SiteRecovery", "TestDatabases", "TestWorld"]),
         tests("SetupTests", ["Setup"]),
         tests(
             "CommandTests",
