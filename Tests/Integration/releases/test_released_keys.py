@@ -20,6 +20,7 @@ from harness.volume_api import VolumeAPI
 from releases.recording import RecordedStore, load_responses, restore_directory
 from releases.released_cloud import AFTER_SNAPSHOT, BEFORE_SNAPSHOT, IMAGE
 from releases.released_data import SECRET, make_small_rings
+from releases.released_sites import FOREVER
 from releases.released_keys import KEYS, RecordedCloud, describe
 from releases.test_released_cloud import differences
 
@@ -51,6 +52,10 @@ class ReleasedKeysTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.offsite = RecordedStore("offsite", cls.addClassCleanup).restore().start()
+        # The cloud adds a spare of the server's record, which can only inherit a lock that ends in the future.
+        bucket = cls.offsite.bucket("backups")
+        for row in bucket.list_objects_v2(Prefix="encrypted/servers/")["Contents"]:
+            bucket.put_object_retention(Key=row["Key"], Retention={"Mode": "COMPLIANCE", "RetainUntilDate": FOREVER})
         cls.cloud = cloud = RecordedCloud(cls.addClassCleanup).restore()
         restore_directory("mount", cloud.mount)
         set_address(cloud, "folder", str(cloud.mount / "backups"))
@@ -161,6 +166,8 @@ class ReleasedKeysTests(unittest.TestCase):
         for row in [row for row in versions if "/indexes/" in row["Key"]]:
             bucket.delete_object(Key=row["Key"], VersionId=row["VersionId"])
             versions.remove(row)
+        for key in [row["Key"] for row in versions if "/spare-servers/" in row["Key"]]:
+            eventually(lambda key=key: not outcome(bucket.get_object_retention, Key=key), "the new spare is locked")
         refusals = {outcome(bucket.delete_object, Key=row["Key"], VersionId=row["VersionId"]) for row in versions}
         self.assertEqual(refusals, {"AccessDenied"})
         self.assert_disk_restores("backup", "restore", "locked")
