@@ -1,4 +1,5 @@
 import ClusterMap
+import Daemon
 import Diagnostics
 import Glibc
 
@@ -13,12 +14,14 @@ struct PassRunner {
     private static let (firstPause, maxPause) = (Duration.milliseconds(5), Duration.milliseconds(500))
 
     private let calls: CallClient
+    private let isUpgradeFinished: Bool
     private let start = ContinuousClock.now
     /// In seconds.
     private let timeout: Double
 
     init(_ cluster: ClusterClient, data: String, timeout: Double) throws {
         calls = try CallClient(cluster.client, in: ClusterDirectory(data))
+        isUpgradeFinished = try cluster.map().formats >= .release1Point1
         self.timeout = timeout
     }
 
@@ -54,7 +57,10 @@ struct PassRunner {
     }
 
     private func ask(_ node: MapNode, _ request: WorkerPass.Request) throws -> WorkerPass {
-        let pass = try calls.ask(any: [node], WorkerPass.call, request)
+        let pass: WorkerPass
+        do { pass = try calls.ask(any: [node], WorkerPass.call, request) } catch  where !isUpgradeFinished {
+            throw CommandError("\(error). If \(node.name) still runs 1.0, upgrade it first")
+        }
         guard pass.state != .refused else {
             throw CommandError("\(request.worker) on \(node.name): \(pass.reason ?? "refused")")
         }

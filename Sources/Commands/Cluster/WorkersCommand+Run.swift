@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import JSON
+import StorageWire
 
 extension WorkersCommand {
     /// `ringfort workers run`
@@ -38,7 +39,9 @@ extension WorkersCommand {
             try RunningStoreOptions(data: data).ask { cluster in
                 let nodes = try chosen(from: cluster.map())
                 let runner = try PassRunner(cluster, data: data, timeout: timeout ?? Self.defaultTimeout)
+                let reports = options.all ? try cluster.workers(cluster.map()) : [:]
                 for name in names {
+                    let nodes = Self.running(name, among: nodes, reports.mapValues { $0.map(\.name) })
                     if !wait {
                         _ = try runner.start(name, on: nodes)
                     } else if case let failures = try runner.run(name, on: nodes), !failures.isEmpty {
@@ -50,6 +53,15 @@ extension WorkersCommand {
                 let result = JSONValue(fields: ["workers": names, "nodes": nodes.map(\.name), "finished": wait])
                 print(result.text)
             }
+        }
+
+        /// Leaves out the nodes that are known to lack a worker, such as those without the cloud, unless all do.
+        private static func running(_ name: String, among nodes: [MapNode], _ workers: [String: [String]]) -> [MapNode]
+        {
+            let lacking = nodes.filter { workers[$0.id]?.contains(name) == false }
+            guard lacking.count < nodes.count else { return nodes }
+            for node in lacking { Terminal.say("Skipping \(node.name), which has no worker \(name).") }
+            return nodes.filter { workers[$0.id]?.contains(name) != false }
         }
 
         private func chosen(from map: ClusterMap) throws -> [MapNode] {

@@ -14,7 +14,8 @@ package enum CommandSuggestion {
         var (command, path) = (root, [String]())
         for word in arguments.dropFirst(arguments.first == "help" ? 1 : 0) {
             let subcommands = command.configuration.subcommands
-            guard !word.hasPrefix("-"), !subcommands.isEmpty else { break }
+            guard !subcommands.isEmpty, !["-h", "--help"].contains(word) else { break }
+            guard !word.hasPrefix("-") else { return missingCommand(after: path, in: command) }
             guard let next = subcommands.first(where: { $0._commandName == word }) else {
                 return correction(of: word, after: path, in: command)
             }
@@ -22,6 +23,14 @@ package enum CommandSuggestion {
             path.append(word)
         }
         return nil
+    }
+
+    /// `nil` for a group that can take options itself.
+    private static func missingCommand(after path: [String], in group: any ParsableCommand.Type) -> String? {
+        let options = Mirror(reflecting: group.init()).children
+        guard !path.isEmpty, options.isEmpty, group.configuration.defaultSubcommand == nil else { return nil }
+        let names = group.configuration.subcommands.filter { $0.configuration.shouldDisplay }.map { $0._commandName }
+        return "`ringfort \(path.joined(separator: " "))` needs a command: \(names.joined(separator: ", "))."
     }
 
     private static func correction(of word: String, after path: [String], in group: any ParsableCommand.Type) -> String

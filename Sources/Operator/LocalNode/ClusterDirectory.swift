@@ -238,7 +238,10 @@ extension JSONValue {
     ///
     /// - Parameter known: the only one that it does.
     package func requireVersion(_ known: Int, of path: String) throws {
-        guard let found = self["version"]?.integer else { throw CommandError("\(path) is damaged: it has no version") }
+        guard let found = self["version"]?.integer else {
+            let problem = self["version"] == nil ? "it has no version" : "'version' is not of type 'integer'"
+            throw CommandError("\(path) is damaged: \(problem)")
+        }
         guard found != known else { return }
         let writer = found > known ? "a newer" : "an older"
         throw CommandError(

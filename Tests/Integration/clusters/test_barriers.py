@@ -6,7 +6,7 @@ import unittest
 from harness.barriers import run_workers, sync_replicas
 from harness.cloud import Cloud
 from harness.nodes import JoinTestCase
-from harness.ringfort import Store, ringfort, ringfort_json
+from harness.ringfort import Store, free_port, ringfort, ringfort_json
 from harness.s3 import Bucket, connect
 
 RARELY = ["--replicate-every", "3600"]
@@ -88,6 +88,16 @@ class CloudTests(unittest.TestCase):
 
 class ReplicaTests(JoinTestCase):
     options = RARELY
+
+    def test_nodes_without_a_worker_are_skipped(self):
+        self.grow("two")
+        one, two = self.nodes
+        self.assertEqual(two.stop(), 0)
+        two.again("up", *self.options, "--cloud-port", free_port())
+        self.agree()
+        done = ringfort("workers", "run", "health-refresh", "--all", "--wait", "--data", one.data)
+        self.assertIn(f"Skipping {one.name}, which has no worker health-refresh.", done.stderr)
+        self.assertIn("there is no worker nobody", refusal(one, "workers", "run", "nobody", "--all"))
 
     def test_a_node_that_was_down_gets_what_it_has_missed(self):
         self.grow("two", "three")

@@ -76,6 +76,9 @@ class SpellingTests(unittest.TestCase):
         done = ringfort("cloud", "backup", check=False)
         self.assertEqual(done.returncode, 64)
         self.assertIn("`ringfort cloud backup create`", done.stderr)
+        done = ringfort("cloud", "backup", "--data", "anywhere", check=False)
+        self.assertEqual(done.returncode, 64)
+        self.assertIn("`ringfort cloud backup` needs a command: create, list.", done.stderr)
 
     def test_a_wrong_subcommand_gets_a_suggestion(self):
         for typed, meant in (

@@ -2,11 +2,12 @@
 # run.py: level=test part=store
 
 import contextlib
+import json
 import shutil
 import subprocess
 import unittest
 
-from harness.ringfort import Store, free_port
+from harness.ringfort import Store, free_port, ringfort
 
 # Preloaded into the server: readdir fails with EIO for every directory whose path ends with $FAILING_DIRECTORY.
 FAILING_READDIR = r"""
@@ -65,6 +66,16 @@ class DirectoryErrorTests(unittest.TestCase):
         store.prefix = ()
         self.assertTrue(store.start().client()("GET", "/c/blob").body == body)
         self.assertEqual({key.name: key.read_bytes() for key in keys.iterdir()}, before)
+
+
+class FieldTests(unittest.TestCase):
+    def test_a_version_of_the_wrong_type_is_named(self):
+        store = Store()
+        self.addCleanup(store.remove)
+        self.assertEqual(store.start().stop(), 0)
+        file = store.data / "member.json"
+        file.write_text(json.dumps({**json.loads(file.read_text()), "version": "1"}))
+        self.assertIn("'version' is not of type 'integer'", ringfort(*store.arguments, check=False).stderr)
 
 
 if __name__ == "__main__":
