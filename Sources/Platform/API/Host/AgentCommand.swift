@@ -2,29 +2,44 @@ package import JSON
 package import PlatformKit
 
 /// What the agent of a host is asked to do. It gets everything else from its `ControlPlane`.
-package struct AgentCommand: StoredValue, Equatable {
-    package enum Method: String, StoredValue {
-        // These change a guest for an operation. They run in the background, one at a time for each guest.
-        case start, shutDown, powerOff, pause, unpause, suspend, remove, copyDisks
-        case attachDisk, detachDisk, extendDisk, attachPort, detachPort, prepareIncoming, migrate, finishIncoming
-        // These are done during the call.
-        case uptime, status, isBusy, consoleLog, statistics, setPassword, abortMigration, forceMigration
-        /// Only the agent gives itself this.
-        case reconcile
+package enum AgentCommand: Equatable, Sendable {
+    /// Changes a guest for the operation with the id `job`. It runs in the background, one at a time for each guest.
+    case change(GuestChange, of: ServerID, job: String)
+    /// Is done before the agent responds.
+    case call(GuestCall, on: ServerID)
+    /// Returns the host's uptime and load.
+    case uptime
+    /// Brings a guest into line with its server. Only the agent gives itself this.
+    case reconcile(ServerID)
+
+    /// The id of the guest; empty for a command on the host.
+    package var server: String {
+        switch self {
+        case .change(_, let server, _), .call(_, let server), .reconcile(let server): server.text
+        case .uptime: ""
+        }
     }
 
-    package let method: Method
-    package let server: String
-    /// The id of the operation.
-    package let job: String?
-    package let argument: String
-
-    package init(_ method: Method, server: String, job: String? = nil, argument: String = "") {
-        self.method = method
-        self.server = server
-        self.job = job
-        self.argument = argument
+    /// The id of the operation that waits for the result.
+    package var job: String? {
+        if case .change(_, _, let job) = self { job } else { nil }
     }
+}
+
+/// A step of an operation that a host takes.
+package enum GuestChange: Equatable, Sendable {
+    case start, shutDown, powerOff, pause, unpause, suspend, remove
+    case prepareIncoming, migrate, finishIncoming
+    /// Copies the disks as the operation with this stored input says. The agent hands the input back unread.
+    case copyDisks(input: String)
+    case attachDisk(VolumeID), detachDisk(VolumeID), extendDisk(VolumeID)
+    case attachPort(PortID), detachPort(PortID)
+}
+
+/// A request about a guest that a host can answer at once.
+package enum GuestCall: Equatable, Sendable {
+    case status, isBusy, consoleLog, statistics, abortMigration, forceMigration
+    case setPassword(String)
 }
 
 /// What has become of a command.

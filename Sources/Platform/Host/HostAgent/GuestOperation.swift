@@ -15,8 +15,17 @@ struct GuestOperation {
     private var id: String { command.server }
 
     func run() throws -> JSONValue {
-        switch command.method {
+        switch command {
         case .uptime: return try uptime().stored
+        case .call(let call, _): return try respond(to: call)
+        case .change(let change, _, _): try apply(change, to: assignment())
+        case .reconcile: try Reconciler.reconcile(id, agent)
+        }
+        return .null
+    }
+
+    private func respond(to call: GuestCall) throws -> JSONValue {
+        switch call {
         case .status: return (try driver.status(of: id)?.state.rawValue).stored
         case .isBusy: return agent.isBusy(with: id).stored
         case .consoleLog: return try driver.consoleLog(of: id).stored
@@ -24,16 +33,13 @@ struct GuestOperation {
             return try GuestDiagnostics(driver.statistics(of: id), hypervisor: driver.resources().virtType).stored
         case .abortMigration: try driver.abortMigration(of: id)
         case .forceMigration: try driver.forceMigration(of: id)
-        case .reconcile: try Reconciler.reconcile(id, agent)
-        default:
-            guard let guest = try control.assignment(of: id, for: command.job) else { throw Fault.cancelled }
-            try change(guest)
+        case .setPassword(let password): try driver.setPassword(password, of: assignment().adminUser, in: id)
         }
         return .null
     }
 
-    private func change(_ guest: GuestAssignment) throws {
-        switch command.method {
+    private func apply(_ change: GuestChange, to guest: GuestAssignment) throws {
+        switch change {
         case .start: try driver.start(control.specification(of: guest))
         case .prepareIncoming: try driver.prepareIncoming(control.specification(of: guest))
         case .shutDown: try driver.stop(id, grace: .seconds(guest.shutdownSeconds))
@@ -44,27 +50,38 @@ struct GuestOperation {
         case .remove: try driver.remove(id)
         case .finishIncoming: try driver.finishIncoming(id)
         case .migrate: try migrate()
-        case .copyDisks:
-            let copy = try control.prepareCopy(of: id, input: command.argument)
+        case .copyDisks(let input):
+            let copy = try control.prepareCopy(of: id, input: input)
             guard try driver.status(of: id) != nil else { return try copy() }
             try driver.whileQuiesced(id, requiringFreeze: guest.requiresFreeze, copy)
-        case .setPassword: try driver.setPassword(command.argument, of: guest.adminUser, in: id)
-        default:
-            // A stopped server has no guest on a host that it has just moved to.
-            if try driver.status(of: id) != nil { try changeDevices(guest) }
+        case .attachDisk(let volume):
+            try ifPresent {
+                for disk in guest.disks where disk.volumeID == volume.text { try driver.attach(disk, to: id) }
+            }
+        case .detachDisk(let volume): try ifPresent { try driver.detach(volume: volume.text, from: id) }
+        case .extendDisk(let volume):
+            try ifPresent {
+                try driver.extend(volume: volume.text, of: id, toBytes: control.size(ofVolume: volume.text))
+            }
+        case .attachPort(let port):
+            try ifPresent {
+                for interface in guest.interfaces where interface.portID == port.text {
+                    try driver.attach(interface, to: id)
+                }
+            }
+        case .detachPort(let port): try ifPresent { try driver.detach(port: port.text, from: id) }
         }
     }
 
-    private func changeDevices(_ guest: GuestAssignment) throws {
-        let device = command.argument
-        switch command.method {
-        case .attachDisk: for disk in guest.disks where disk.volumeID == device { try driver.attach(disk, to: id) }
-        case .attachPort: for port in guest.interfaces where port.portID == device { try driver.attach(port, to: id) }
-        case .detachDisk: try driver.detach(volume: device, from: id)
-        case .extendDisk: try driver.extend(volume: device, of: id, toBytes: control.size(ofVolume: device))
-        case .detachPort: try driver.detach(port: device, from: id)
-        default: throw Fault(501, "The compute host does not know this command.")
-        }
+    /// What the guest should be like. Throws if the command's operation no longer owns the server.
+    private func assignment() throws -> GuestAssignment {
+        guard let guest = try control.assignment(of: id, for: command.job) else { throw Fault.cancelled }
+        return guest
+    }
+
+    /// Changes the guest's devices, if there is a guest: a stopped server has none on a host that it has just moved to.
+    private func ifPresent(_ change: () throws -> Void) throws {
+        if try driver.status(of: id) != nil { try change() }
     }
 
     private func migrate() throws {

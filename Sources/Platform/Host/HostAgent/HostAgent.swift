@@ -122,10 +122,10 @@ package final class HostAgent: Sendable {
     private func respond(to command: AgentCommand) -> AgentResponse {
         do { return .done(try GuestOperation(agent: self, command: command).run()) } catch {
             let fault = Self.fault(error)
-            if fault.status == 500 || command.method == .reconcile {
+            if fault.status == 500 || command == .reconcile(ServerID(command.server)) {
                 logger.warning(
                     "A command on a guest has failed",
-                    metadata: ["server": "\(command.server)", "command": "\(command.method)", "reason": "\(error)"])
+                    metadata: ["server": "\(command.server)", "command": "\(command.name)", "reason": "\(error)"])
             }
             return .failed(Fault(fault.status, fault.message))
         }

@@ -34,7 +34,7 @@ final class Reconciler: Sendable {
         let differing = servers.filter { Self.differs(guests.removeValue(forKey: $0.id), from: $0) }
         for id in differing.map(\.id) + guests.keys.sorted() where state.withLock({ $0.attempts[id] == nil }) {
             state.withLock { $0.attempts[id] = now }
-            agent.begin(AgentCommand(.reconcile, server: id))
+            agent.begin(.reconcile(ServerID(id)))
         }
         agent.dropResponses(keeping: Set(servers.filter(\.hasOperation).map(\.id)))
     }

@@ -32,6 +32,6 @@ extension Context {
     func isRunning(command signal: Signal) throws -> Bool {
         let server = signal.id.prefix { $0 != " " }
         let host = String(signal.id.dropFirst(server.count + 1))
-        return try ask(host, AgentCommand(.isBusy, server: String(server))) == true
+        return try ask(host, .call(.isBusy, on: ServerID(String(server)))) == true
     }
 }

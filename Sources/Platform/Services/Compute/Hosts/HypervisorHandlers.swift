@@ -110,7 +110,7 @@ struct HypervisorHandlers: Sendable {
 
     /// Asks the host, and so must not run in a transaction.
     private func uptime(of host: Host) throws -> String? {
-        try context.ask(host.name, AgentCommand(.uptime, server: "")).string
+        try context.ask(host.name, .uptime).string
     }
 }
 

@@ -45,7 +45,7 @@ struct MigrationHandlers: Sendable {
     private func forceToComplete(_ call: Call) throws -> NoContent {
         let migration = try context.read { try find(call, status: 400, $0) }
         guard migration.status == .running else { throw Fault.invalid("The migration is not running.") }
-        try context.ask(migration.source, AgentCommand(.forceMigration, server: migration.serverID.text))
+        try context.ask(migration.source, .call(.forceMigration, on: migration.serverID))
         return .done
     }
 
@@ -57,7 +57,7 @@ struct MigrationHandlers: Sendable {
             try migration.update(in: change.rows)
             return migration
         }
-        try context.ask(migration.source, AgentCommand(.abortMigration, server: migration.serverID.text))
+        try context.ask(migration.source, .call(.abortMigration, on: migration.serverID))
         return .done
     }
 

@@ -16,7 +16,7 @@ struct AttachPort: ServerOperation {
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let plug = ServerStep(
-            "plug port", common.ordering(.attachPort, portID.text), undo: common.ordering(.detachPort, portID.text))
+            "plug port", common.ordering(.attachPort(portID)), undo: common.ordering(.detachPort(portID)))
         let steps = [
             bind(common), common.checkBindings(only: portID), plug.then { server, _ in server.markPlugged(portID) },
             common.awaitPorts(only: portID, seconds: Self.seconds),

@@ -14,8 +14,8 @@ struct AttachVolume: ServerOperation {
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let plug = staged.prefix(1).map { volume in
             ServerStep(
-                "plug disk", common.orderingIfHosted(.attachDisk, volume),
-                undo: common.orderingIfHosted(.detachDisk, volume))
+                "plug disk", common.orderingIfHosted(.attachDisk(volume)),
+                undo: common.orderingIfHosted(.detachDisk(volume)))
         }
         return [common.createDisks(staged)] + plug + [
             common.swapDisks(staged), common.completeAttachments(staged), common.finish(),

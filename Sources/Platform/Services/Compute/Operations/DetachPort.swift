@@ -12,7 +12,7 @@ struct DetachPort: ServerOperation {
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let unplug = ServerStep(
-            "unplug port", common.ordering(.detachPort, portID.text), undo: common.ordering(.attachPort, portID.text))
+            "unplug port", common.ordering(.detachPort(portID)), undo: common.ordering(.attachPort(portID)))
         let refresh = ServerStep("refresh addresses") { server in
             try NetworkCache(context: common.context).refresh(id: server.id)
             return nil

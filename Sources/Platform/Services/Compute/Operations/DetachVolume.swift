@@ -14,8 +14,8 @@ struct DetachVolume: ServerOperation {
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let unplug = replaced.prefix(1).map { volume in
             ServerStep(
-                "unplug disk", common.orderingIfHosted(.detachDisk, volume),
-                undo: common.orderingIfHosted(.attachDisk, volume))
+                "unplug disk", common.orderingIfHosted(.detachDisk(volume)),
+                undo: common.orderingIfHosted(.attachDisk(volume)))
         }
         return unplug + [detach(common), common.finish()]
     }

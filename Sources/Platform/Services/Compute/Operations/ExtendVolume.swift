@@ -15,7 +15,7 @@ struct ExtendVolume: ServerOperation {
         let extend = ServerStep("extend disk") { server in
             // A volume that an earlier operation has detached needs nothing.
             guard let disk = server.disks(among: replaced).first, disk.state == .attached else { return nil }
-            return try common.orderingIfHosted(.extendDisk, disk.volumeID)(server)
+            return try common.orderingIfHosted(.extendDisk(disk.volumeID))(server)
         }
         return [extend, common.finish()]
     }

@@ -68,7 +68,7 @@ struct ConsoleHandlers: Sendable {
 
     private func output(_ call: Call, _ request: ConsoleOutputRequest) throws -> String {
         let server = try context.launchedServer(call)
-        let log = try context.ask(server.host, AgentCommand(.consoleLog, server: server.id.text)).string ?? ""
+        let log = try context.ask(server.host, .call(.consoleLog, on: server.id)).string ?? ""
         // Clients print this, so what could control their terminal is left out.
         let bytes = log.utf8.filter { $0 >= 0x20 && $0 != 0x7F || $0 == 9 || $0 == 10 }
         let all = bytes.split(separator: 10, omittingEmptySubsequences: false)

@@ -14,7 +14,7 @@ struct DiagnosticsHandlers: Sendable {
 
     private func show(_ call: Call) throws -> DiagnosticsView {
         let server = try context.launchedServer(call)
-        let counters = try context.ask(server.host, AgentCommand(.statistics, server: server.id.text))
+        let counters = try context.ask(server.host, .call(.statistics, on: server.id))
         var view = DiagnosticsView()
         view.counters = try GuestDiagnostics(responseBody: counters)
         view.state = server.vmState == .paused ? "paused" : "running"

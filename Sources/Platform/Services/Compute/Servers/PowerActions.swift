@@ -83,7 +83,7 @@ struct PowerActions: Sendable {
     private func changePassword(_ call: Call, _ request: ServerPasswordRequest) throws -> NoContent {
         let server = try context.server(call)
         try server.require([.active], to: "changePassword", call)
-        try context.ask(server.host, AgentCommand(.setPassword, server: server.id.text, argument: request.adminPass))
+        try context.ask(server.host, .call(.setPassword(request.adminPass), on: server.id))
         try context.write(locking: [.server(server.id)]) {
             try ServerAction.record("changePassword", of: server, call, $0)
         }

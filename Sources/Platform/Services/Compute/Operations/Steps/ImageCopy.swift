@@ -24,7 +24,7 @@ extension ImageOperation {
 
     func imageSteps(_ common: ServerSteps, rotation: ServerStep) -> [ServerStep] {
         let discard: ServerStep.Work = { try common.drop($0.disks(among: copy.staged)) }
-        let copyDisks = ServerStep("copy disks", common.ordering(.copyDisks, input.text)) { server in
+        let copyDisks = ServerStep("copy disks", common.ordering(.copyDisks(input: input.text))) { server in
             let volumes = try common.context.volumes(as: header.caller, header.requestID)
             for snapshot in copy.snapshots.values { try volumes.delete(SnapshotView.self, snapshot) }
             return try discard(server)

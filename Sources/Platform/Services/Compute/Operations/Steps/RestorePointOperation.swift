@@ -12,7 +12,7 @@ extension RestorePointOperation {
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let take = ServerStep("copy disks") { server in
             // A shelved server has no guest to pause.
-            guard server.host == nil else { return try common.ordering(.copyDisks, input.text)(server) }
+            guard server.host == nil else { return try common.ordering(.copyDisks(input: input.text))(server) }
             try common.volumes().perform(.take, on: pointID)
             return nil
         }

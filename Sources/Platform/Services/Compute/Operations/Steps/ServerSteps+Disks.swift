@@ -91,7 +91,7 @@ extension ServerSteps {
     }
 
     /// Tells the guest about a volume. A shelved server has no guest to tell.
-    func orderingIfHosted(_ method: AgentCommand.Method, _ volume: VolumeID) -> Work {
-        { server in try server.host == nil ? nil : ordering(method, volume.text)(server) }
+    func orderingIfHosted(_ change: GuestChange) -> Work {
+        { server in try server.host == nil ? nil : ordering(change)(server) }
     }
 }

@@ -26,7 +26,7 @@ extension ServerSteps {
     /// Waits for the ports, so that an `ACTIVE` server can be reached.
     ///
     /// `undo` puts the guest away gently, because it has been running on its disks for minutes by then.
-    func awaitPorts(only port: PortID? = nil, seconds: Int = portSeconds, else undo: AgentCommand.Method? = nil)
+    func awaitPorts(only port: PortID? = nil, seconds: Int = portSeconds, else undo: GuestChange? = nil)
         -> ServerStep
     {
         ServerStep("await ports") { server in
@@ -37,7 +37,7 @@ extension ServerSteps {
             try? NetworkCache(context: context).refresh(id: server.id)
             return nil
         } undo: { server in
-            try undo.flatMap { method in try ordering(method)(server) }
+            try undo.flatMap { change in try ordering(change)(server) }
         }
     }
 

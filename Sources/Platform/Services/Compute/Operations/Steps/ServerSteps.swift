@@ -24,19 +24,19 @@ struct ServerSteps: Sendable {
     // MARK: The guest
 
     /// Has a host do something with the server's guest, and throws `Wait` while it is at it.
-    func order(_ method: AgentCommand.Method, on host: String?, _ argument: String = "") throws {
-        try context.ask(host, AgentCommand(method, server: header.serverID.text, job: header.id, argument: argument))
+    func order(_ change: GuestChange, on host: String?) throws {
+        try context.ask(host, .change(change, of: header.serverID, job: header.id))
     }
 
     /// Work that gives the server's host a command.
-    func ordering(_ method: AgentCommand.Method, _ argument: String = "") -> Work {
+    func ordering(_ change: GuestChange) -> Work {
         { server in
-            try order(method, on: server.host, argument)
+            try order(change, on: server.host)
             return nil
         }
     }
 
-    func command(_ method: AgentCommand.Method) -> ServerStep { ServerStep(method.rawValue, ordering(method)) }
+    func command(_ change: GuestChange) -> ServerStep { ServerStep(change.name, ordering(change)) }
 
     var powerOn: ServerStep { command(.start) }
 
@@ -70,7 +70,7 @@ struct ServerSteps: Sendable {
 
     /// `nil` if the host has no such guest.
     func powerState(on host: String?) throws -> PowerState? {
-        try context.ask(host, AgentCommand(.status, server: header.serverID.text)).string.flatMap(PowerState.init)
+        try context.ask(host, .call(.status, on: header.serverID)).string.flatMap(PowerState.init)
     }
 
     // MARK: Ending
