@@ -112,24 +112,6 @@ package struct HostPlan: Equatable, Sendable {
         self.networkMTUs = networkMTUs
     }
 
-    /// Drops what is malformed: these values go into commands.
-    package init(json: JSONValue) {
-        let keys = (json["gre_keys"]?.members ?? []).compactMap { pair in
-            Int(pair.name).map { ($0, pair.value.integer ?? 0) }
-        }
-        let networks = (json["network_mtus"]?.members ?? []).filter { UUIDText.isOne($0.name) }
-        self.init(
-            centralNode: json["central_node"]?.string ?? "", centralAddress: json["central_address"]?.string ?? "",
-            peers: (json["peers"]?.array ?? []).compactMap { IPAddress($0.string ?? "")?.description },
-            greKeys: Dictionary(keys) { $1 },
-            networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
-        ovnMembers = (json["ovn_members"]?.array ?? []).compactMap { try? $0.read(as: OVNMember.self) }
-            .filter { IPAddress($0.address) != nil }
-        for port in json["watched_ports"]?.members ?? [] where UUIDText.isOne(port.name) {
-            watchedPorts[port.name] = port.value.string.flatMap { MACAddress($0) }
-        }
-    }
-
     package var json: JSONValue {
         [
             "central_node": .string(centralNode), "central_address": .string(centralAddress),
@@ -141,7 +123,22 @@ package struct HostPlan: Equatable, Sendable {
 }
 
 extension HostPlan: Codable {
-    package init(from decoder: any Decoder) throws { self.init(json: try JSONValue(from: decoder)) }
+    /// Drops malformed addresses and IDs: they go into commands, and one host's must not stop the others.
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        let keys: [String: Int] = try object["gre_keys"]
+        let peers: [String] = try object["peers"]
+        let mtus: [String: Int] = try object["network_mtus"]
+        self.init(
+            centralNode: try object["central_node"], centralAddress: try object["central_address"],
+            peers: peers.compactMap { IPAddress($0)?.description },
+            greKeys: Dictionary(keys.compactMap { tag, key in Int(tag).map { ($0, key) } }) { $1 },
+            networkMTUs: mtus.filter { UUIDText.isOne($0.key) })
+        ovnMembers = try object["ovn_members", default: [OVNMember]()].filter { IPAddress($0.address) != nil }
+        let ports: [String: String] = try object["watched_ports", default: [:]]
+        watchedPorts = ports.filter { UUIDText.isOne($0.key) }.compactMapValues { MACAddress($0) }
+    }
+
     package func encode(to encoder: any Encoder) throws { try json.encode(to: encoder) }
 }
 

@@ -252,7 +252,7 @@ package final class NetworkAgent: HostNetworking {
     private var planFile: String { "\(configuration.directory)/plan.json" }
 
     private func storedPlan() -> HostPlan? {
-        (try? JSONValue(parsing: AtomicFile.read(planFile, limit: 16 << 20) ?? [])).map { HostPlan(json: $0) }
+        try? JSONValue(parsing: AtomicFile.read(planFile, limit: 16 << 20) ?? []).read(as: HostPlan.self)
     }
 
     private static func mappings(_ configuration: AgentConfiguration) -> [(network: String, bridge: String)] {
