@@ -16,7 +16,7 @@ import Testing
         (.attachPort(PortID("p")), "attachPort", "p"), (.detachPort(PortID("p")), "detachPort", "p"),
     ]
 
-    private static let calls: [(GuestCall, String, String)] = [
+    private static let calls: [(GuestRequest, String, String)] = [
         (.status, "status", ""), (.isBusy, "isBusy", ""), (.consoleLog, "consoleLog", ""),
         (.statistics, "statistics", ""), (.abortMigration, "abortMigration", ""),
         (.forceMigration, "forceMigration", ""), (.setPassword("secret"), "setPassword", "secret"),
@@ -27,7 +27,7 @@ import Testing
     }
 
     private func expect(_ command: AgentCommand, isSentAs text: String) throws {
-        #expect(command.stored.text == text)
+        #expect(String(decoding: command.stored.bytes(in: .compact), as: UTF8.self) == text)
         #expect(try decode(text) == command)
     }
 
@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test(arguments: calls)
-    func aCallKeepsItsMessage(_ call: GuestCall, _ method: String, _ argument: String) throws {
+    func aCallKeepsItsMessage(_ call: GuestRequest, _ method: String, _ argument: String) throws {
         let command = AgentCommand.call(call, on: Self.server)
         try expect(command, isSentAs: #"{"method":"\#(method)","server":"s","job":null,"argument":"\#(argument)"}"#)
         #expect(command.name == method)
@@ -58,5 +58,12 @@ import Testing
     ])
     func aMessageThatNoReleaseSendsIsRefused(_ text: String) {
         #expect(throws: Fault.self) { try decode(text) }
+    }
+
+    @Test func aStatusOfTheWrongTypeDoesNotMeanRunning() {
+        let error = #expect(throws: InvalidValue.self) {
+            try AgentResponse(json: ["status": "409", "message": "busy"])
+        }
+        #expect(error?.description == "'status' is not of type 'integer'")
     }
 }

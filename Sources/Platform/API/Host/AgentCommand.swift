@@ -49,9 +49,10 @@ package enum AgentResponse: Sendable {
     case done(JSONValue)
     case failed(Fault)
 
-    package init(json: JSONValue) {
-        if let status = json["status"]?.integer {
-            self = .failed(Fault(UInt16(clamping: status), json["message"]?.string ?? "The compute host has failed."))
+    package init(json: JSONValue) throws {
+        let object = try json.read(as: JSONObject.self)
+        if object.has("status") {
+            self = .failed(Fault(try object["status"], try object["message"] as String))
         } else {
             self = json["result"].map { .done($0) } ?? .running
         }

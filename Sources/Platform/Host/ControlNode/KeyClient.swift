@@ -5,6 +5,13 @@ import Synchronization
 
 /// Reads and writes `DatabaseKeys` through etcd's v2 API, which Patroni uses too. Calls block for a few seconds at most.
 final class KeyClient: Sendable {
+    /// A key with its value, or a directory.
+    private struct Node: Decodable {
+        let key, value: String?
+        let modifiedIndex: Int?
+        let nodes: [Node]?
+    }
+
     private let client: HTTPClient
     private let members: @Sendable () -> [ControlMember]
     /// The member that has responded last.
@@ -25,12 +32,12 @@ final class KeyClient: Sendable {
                 response.isSuccess || response.status == 404
             else { continue }
             var keys = DatabaseKeys()
-            var nodes = [try JSONValue(parsing: response.body)["node"]].compactMap { $0 }
+            var nodes = [try JSONValue(parsing: response.body)["node"]?.read(as: Node.self)].compactMap { $0 }
             while let node = nodes.popLast() {
-                nodes += node["nodes"]?.array ?? []
-                guard let name = node["key"]?.string, let value = node["value"]?.string else { continue }
+                nodes += node.nodes ?? []
+                guard let name = node.key, let value = node.value else { continue }
                 keys.entries[String(name.dropFirst("/service/".count))] = .init(
-                    value: value, index: node["modifiedIndex"]?.integer ?? 0)
+                    value: value, index: node.modifiedIndex ?? 0)
             }
             last.withLock { $0 = member }
             return (keys, member)

@@ -23,7 +23,7 @@ extension Context {
 
     private func send(_ command: AgentCommand, to host: Host) throws -> AgentResponse {
         if host.name == configuration.hostName, let agent { return agent(command) }
-        do { return AgentResponse(json: try configuration.agents(command.stored, host.name, host.address)) } catch {
+        do { return try AgentResponse(json: configuration.agents(command.stored, host.name, host.address)) } catch {
             throw Fault(503, "The server's compute host does not respond.", detail: "\(host.name): \(error)")
         }
     }
