@@ -77,12 +77,13 @@ package struct BackupTargetsPart: CopyPart {
     {
         let own = try all()
         var (added, notes): ([Target], [RecoveryPlan.Note]) = ([], [])
-        for record in try copy.records() {
-            guard let name = record["name"]?.string else { continue }
+        for json in try copy.records() {
+            let record = try json.read(as: JSONObject.self)
+            let name: String = try record["name"]
             func note(_ outcome: RecoveryPlan.Note.Outcome, _ detail: String) {
                 notes.append(RecoveryPlan.Note(outcome, "backup target", name: name, detail))
             }
-            guard let endpoint = try? RemoteEndpoint(record["endpoint"] ?? .null) else {
+            guard let endpoint = try? RemoteEndpoint(json["endpoint"] ?? .null) else {
                 note(.skipped, "only a later version of Ringfort knows its kind")
                 continue
             }
@@ -93,7 +94,7 @@ package struct BackupTargetsPart: CopyPart {
             } else if recovery.request.isDrill {
                 note(.skipped, Recovery.notInADrill)
             } else {
-                added.append((name, endpoint, record["default"] == .bool(true)))
+                added.append((name, endpoint, try record["default"]))
             }
         }
         return (added, notes)

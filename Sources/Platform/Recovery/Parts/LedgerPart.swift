@@ -75,7 +75,8 @@ package struct LedgerPart: CopyPart {
                 }
             }
             try copy.forEach { json in
-                guard recovery.request.projects?.contains(json["project"]?.string ?? "") ?? true else { return }
+                let project = try json.read(as: JSONObject.self)["project", default: ""]
+                guard recovery.request.projects?.contains(project) ?? true else { return }
                 pending.append(try recovery.applyingRenames(to: json).read())
                 if pending.count >= Self.recordsPerBatch { try flush() }
             }

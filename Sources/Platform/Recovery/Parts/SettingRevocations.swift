@@ -1,14 +1,12 @@
-import JSON
 import Proxy
 
 /// A copy's settings and remotes, with no more access than a later copy gives too. No I/O.
 struct SettingRevocations {
-    /// Those of `SettingsPart`.
-    private(set) var records: [JSONValue]
+    private(set) var records: [SettingRecord]
     /// Of the settings that have changed.
     private(set) var names: [String] = []
 
-    init(_ given: [JSONValue], later: [JSONValue]) throws {
+    init(_ given: [SettingRecord], later: [SettingRecord]) throws {
         let (old, new) = (Self.values(in: given), Self.values(in: later))
         var result = old
         for name in Set(old.keys).union(new.keys) where old[name] != new[name] {
@@ -32,20 +30,17 @@ struct SettingRevocations {
         names = Set(old.keys).union(result.keys).filter { old[$0] != result[$0] }.sorted()
         records = given
         for name in names {
-            let former = given.first { $0["setting"]?.string == name }
-            records.removeAll { $0["setting"]?.string == name }
+            let former = given.first { $0.setting == name }
+            records.removeAll { $0.setting == name }
             guard let value = result[name] else { continue }
-            let record = JSONValue(omittingNil: [
-                "setting": name, "value": value, "access_key": former?["access_key"],
-                "secret_key": former?["secret_key"],
-            ])
-            records.append(record)
+            records.append(
+                SettingRecord(setting: name, value: value, accessKey: former?.accessKey, secretKey: former?.secretKey))
         }
     }
 
-    private static func values(in records: [JSONValue]) -> [String: String] {
+    private static func values(in records: [SettingRecord]) -> [String: String] {
         var values: [String: String] = [:]
-        for record in records { if let name = record["setting"]?.string { values[name] = record["value"]?.string } }
+        for record in records { if let name = record.setting { values[name] = record.value } }
         return values
     }
 

@@ -1,5 +1,4 @@
 import Access
-import JSON
 import PlatformKit
 import Proxy
 
@@ -8,12 +7,9 @@ struct SettingSelection {
     private(set) var added: [String: String] = [:]
     private(set) var notes: [RecoveryPlan.Note] = []
 
-    /// - Parameter records: those of `SettingsPart`.
-    init(_ records: [JSONValue], beside own: [String: String], keys: ObjectKeys, _ recovery: Recovery) throws {
+    init(_ records: [SettingRecord], beside own: [String: String], keys: ObjectKeys, _ recovery: Recovery) throws {
         for record in records {
-            guard let formerName = record["setting"]?.string, let formerValue = record["value"]?.string else {
-                continue
-            }
+            guard let formerName = record.setting, let formerValue = record.value else { continue }
             var (name, value) = (recovery.renamingIDs(in: formerName), recovery.renamingIDs(in: formerValue))
             var title = name
             let words = value.split(separator: " ", maxSplits: 2).map { String($0) }
@@ -37,7 +33,7 @@ struct SettingSelection {
             } else if let reason = Self.obstacle(to: name, value, recovery.request) {
                 note(.skipped, name, title, reason)
             } else if var remote = try Remote.all(in: [name: value]).values.first {
-                guard let id = record["access_key"]?.string, let secret = record["secret_key"]?.string else {
+                guard let id = record.accessKey, let secret = record.secretKey else {
                     note(.skipped, name, title, "the lost cloud could not decrypt its credentials")
                     continue
                 }

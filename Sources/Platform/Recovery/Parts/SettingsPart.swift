@@ -48,24 +48,26 @@ package struct SettingsPart: CopyPart {
         }
     }
 
-    package func changeMark() throws -> String { JSONValue.array(try records()).text }
+    package func changeMark() throws -> String { try records().stored.text }
 
-    package func export(for place: PartPlace, write: (JSONValue) throws -> Void) throws { try records().forEach(write) }
+    package func export(for place: PartPlace, write: (JSONValue) throws -> Void) throws {
+        try records().map(\.stored).forEach(write)
+    }
 
-    private func records() throws -> [JSONValue] {
+    private func records() throws -> [SettingRecord] {
         let state = try state()
         let remotes = try Remote.all(in: state.settings)
-        var records: [JSONValue] = [["encrypts_links": .bool(state.encryptsLinks)]]
-        for policy in state.policies { records.append(["policy": policy.json]) }
+        var records = [SettingRecord(encryptsLinks: state.encryptsLinks)]
+        for policy in state.policies { records.append(SettingRecord(policy: policy.json)) }
         for (name, value) in state.settings.sorted(by: { $0.key < $1.key }) {
-            var members = [JSONMember("setting", .string(name)), JSONMember("value", .string(value))]
+            var record = SettingRecord(setting: name, value: value)
             if name.hasPrefix(Remote.settingPrefix),
                 let pair = remotes[String(name.dropFirst(Remote.settingPrefix.count))]?.credentials(keys)
             {
-                members.append(JSONMember("access_key", .string(String(decoding: pair.accessKey, as: UTF8.self))))
-                members.append(JSONMember("secret_key", .string(String(decoding: pair.secretKey, as: UTF8.self))))
+                record.accessKey = String(decoding: pair.accessKey, as: UTF8.self)
+                record.secretKey = String(decoding: pair.secretKey, as: UTF8.self)
             }
-            records.append(.object(members))
+            records.append(record)
         }
         return records
     }
@@ -80,14 +82,14 @@ package struct SettingsPart: CopyPart {
             recovery.count(names.count, as: "\(kind)s")
         }
         let names = Set(own.policies.flatMap(\.names).map { $0.lowercased() })
-        for policy in try records.compactMap({ try $0["policy"]?.read(as: MapPolicy.self) })
+        for policy in try records.compactMap({ try $0.policy?.read(as: MapPolicy.self) })
         where !names.contains(policy.name.lowercased()) {
             let form = policy.erasure.map { "erasure coding \($0.description)" } ?? "replicas"
             recovery.note(
                 .skipped, "storage policy", id: "", name: policy.name,
                 "it used \(form) on the lost disks; add it with `ringfort policy create` before the recovery")
         }
-        if !own.encryptsLinks, records.contains(where: { $0["encrypts_links"] == .bool(true) }) {
+        if !own.encryptsLinks, records.contains(where: { $0.encryptsLinks == true }) {
             recovery.note(.skipped, "encryption between nodes", id: "", name: "", "run `ringfort encryption on`")
         }
     }
@@ -109,10 +111,16 @@ package struct SettingsPart: CopyPart {
         return []
     }
 
+    private static func records(of copy: PartCopy) throws -> [SettingRecord] {
+        try copy.records().map { try $0.read() }
+    }
+
     /// Without what a later copy has revoked, which it adds to the plan.
-    private func narrowedRecords(of copy: PartCopy, _ recovery: Recovery) throws -> [JSONValue] {
-        let (records, lifts) = (try copy.records(), recovery.request.liftsRevocations)
-        let found = try copy.readLater(for: recovery.request) { try SettingRevocations(records, later: $0.records()) }
+    private func narrowedRecords(of copy: PartCopy, _ recovery: Recovery) throws -> [SettingRecord] {
+        let (records, lifts) = (try Self.records(of: copy), recovery.request.liftsRevocations)
+        let found = try copy.readLater(for: recovery.request) {
+            try SettingRevocations(records, later: Self.records(of: $0))
+        }
         guard let found else { return records }
         for name in found.names {
             let outcome = lifts ? "which the recovery undoes" : "which still holds"
