@@ -21,7 +21,15 @@ import Testing
     }
 
     @Test func aSearchThatDoesNotAdvanceEnds() {
-        let response: JSONValue = ["records": [], "next": "a"]
+        let response: JSONValue = ["records": [], "next": "a", "warnings": []]
         #expect(throws: CommandError.self) { try AuditSearch.Page.collect([:], limit: 3) { _ in response } }
+    }
+
+    @Test func aMarkerOfTheWrongTypeIsNotTheLastPage() {
+        let response: JSONValue = ["records": [], "next": 1, "warnings": []]
+        let error = #expect(throws: CommandError.self) {
+            try AuditSearch.Page.collect([:], limit: 3) { _ in response }
+        }
+        #expect(error.map { "\($0)".contains("'next' is not of type 'string'") } == true)
     }
 }

@@ -8,7 +8,7 @@ import LocalNode
 /// A search of the audit log, newest record first.
 package struct AuditSearch: Sendable {
     /// What a search has found.
-    package struct Page: Sendable {
+    package struct Page: Decodable, Sendable {
         package var records: [JSONValue] = []
         /// The marker with which the search goes on.
         package var next: String?
