@@ -313,5 +313,11 @@ final class OperationsTests: Sendable {
         #expect(throws: Fault.self) {
             try OperationInput.type(of: ["version": 3, "kind": "example"], among: ["example"]) { $0 }
         }
+        let size = #expect(throws: InvalidValue.self) { try Example.read(["server_id": "s", "size": "2"]) }
+        #expect(size?.description == "'example.size' is not of type 'integer'")
+        let version = #expect(throws: InvalidValue.self) {
+            try OperationInput.type(of: ["version": "3", "kind": "example"], among: ["example"]) { $0 }
+        }
+        #expect(version?.description == "'version' is not of type 'integer'")
     }
 }

@@ -26,7 +26,7 @@ extension Operation {
     /// Reads what `input` has written. Members that the type does not have are ignored.
     package static func read(_ input: JSONValue) throws -> Self {
         let nested = input.with(inlined.map { JSONMember($0, input) })
-        return try ValueDecoder.decode(Self.self, from: nested, named: kind, source: .lenientRequest)
+        return try ValueDecoder.decode(Self.self, from: nested, named: kind, source: .stored)
     }
 }
 
@@ -37,7 +37,7 @@ package enum OperationInput {
 
     /// The one of a service's types that reads an input. Throws if a later release has written it.
     package static func type<Kind>(of input: JSONValue, among types: [Kind], kind: (Kind) -> String) throws -> Kind {
-        guard input["version"]?.integer ?? 1 <= version,
+        guard try input.read(as: JSONObject.self)["version", default: 1] <= version,
             let found = types.first(where: { kind($0) == input["kind"]?.string })
         else { throw Fault(500, "An operation was begun by another version of Ringfort.") }
         return found
