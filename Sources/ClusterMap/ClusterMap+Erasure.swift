@@ -2,16 +2,11 @@ import Ring
 
 /// Whether a cluster is large enough for an erasure code.
 extension ClusterMap {
-    func check(_ scheme: ErasureScheme, fewestReplicas: Int) throws(MapRefusal) {
+    func check(_ scheme: ErasureScheme) throws(MapRefusal) {
         guard usableDevices().count >= scheme.fragments else {
             throw MapRefusal(
                 "erasure coding \(scheme) needs \(scheme.fragments) devices, and the cluster has "
                     + "\(usableDevices().count): add devices, or choose a smaller code")
-        }
-        guard scheme.replicas >= fewestReplicas else {
-            throw MapRefusal(
-                "erasure coding \(scheme) keeps \(scheme.replicas) replicas of an object's metadata, and this cluster's "
-                    + "containers need \(fewestReplicas): choose more parity fragments")
         }
     }
 

@@ -14,10 +14,6 @@ package struct ListingReplicas {
     /// The container ring's when the cluster was created. It never has fewer.
     var original: Double { map.builders.container.replicas - Double(map.addedListingReplicas) }
 
-    /// Proxies before 1.0 write one row for each replica of an object. Those of a majority have to meet every majority
-    /// of the container's replicas.
-    var minObjectReplicas: Int { max(1, 2 * (Quorum(replicas: Int(original.rounded(.up))).witnesses - 1)) }
-
     var deviceClass: DeviceClass? { map.listingsAreOnSSDs ? .ssd : nil }
 
     /// The number that the listings are on their way to.

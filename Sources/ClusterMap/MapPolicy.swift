@@ -90,13 +90,8 @@ extension ClusterMap {
             throw MapRefusal("a policy with erasure coding has strong consistency and no number of replicas")
         }
         let replicas = (policy.erasure?.fragments ?? replicas).map { Double($0) } ?? first.replicas
-        let fewest = listingReplicas.minObjectReplicas
         try checkClass(of: policy, replicas: replicas)
-        if let scheme = policy.erasure { try check(scheme, fewestReplicas: fewest) }
-        guard replicas >= Double(fewest) else {
-            throw MapRefusal(
-                "containers have \(listingReplicas.original) copies here, so objects need \(fewest) at least")
-        }
+        if let scheme = policy.erasure { try check(scheme) }
         do {
             var builder = try RingBuilder(
                 partPower: min(first.partPower, Self.firstPartPower), replicas: replicas, minPartHours: first.minPartHours)

@@ -78,11 +78,11 @@ struct PolicyTests {
         #expect(refusal(map, .changePolicy(name: "silver", gold)).contains("there are Policy-0, gold"))
     }
 
-    @Test("rows need a majority of the container's replicas")
+    @Test("a policy may have fewer replicas than the listings, and needs one")
     func replicas() throws {
         let map = try ClusterMapTests.lone()
-        #expect(refusal(map, .addPolicy(MapPolicy(name: "thin"), replicas: 1)).contains("need 2 at least"))
-        #expect(refusal(map, .addPolicy(MapPolicy(name: "thin"), replicas: 2)) == "")
+        #expect(refusal(map, .addPolicy(MapPolicy(name: "thin"), replicas: 1)) == "")
+        #expect(refusal(map, .addPolicy(MapPolicy(name: "none"), replicas: 0)) != "")
     }
 
     @Test("changes come back from their JSON")
