@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
@@ -40,14 +41,16 @@ struct SettingsCommand: ParsableCommand {
                 }
                 return print(JSONValue(fields: ["settings": list]).text)
             }
+            var table = TextTable(rows: [])
             for setting in Setting.allCases {
                 let value = values[setting.rawValue].map { "\($0)  (set)" } ?? setting.standard
-                print("\(setting.rawValue.padded(26)) \(value.isEmpty ? "-" : value)")
-                print("    \(setting.meaning) (\(setting.form.rawValue))")
+                table.add(setting.rawValue, value.isEmpty ? "-" : value)
+                table.add("    \(setting.meaning) (\(setting.form.rawValue))")
                 if let problem = values[setting.rawValue].flatMap({ setting.problem(with: $0) }) {
-                    print("    Invalid: \(problem)")
+                    table.add("    Invalid: \(problem)")
                 }
             }
+            print(table)
         }
     }
 

@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import JSON
 import ObjectClient
@@ -201,7 +202,7 @@ enum BucketCommand {
             rows.append(("Audited", isAudited ? "on" : "off", JSONMember("audit_objects", .bool(isAudited))))
         }
         if json { return print(JSONValue.object(rows.map(\.member)).text) }
-        for row in rows { print(row.label.padded(13) + row.text.escapedForTerminal) }
+        print(TextTable(rows: rows.map { [$0.label, $0.text.escapedForTerminal] }))
     }
 
     /// JSON output has only those that are set.

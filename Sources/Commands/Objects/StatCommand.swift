@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import JSON
 import ObjectClient
@@ -27,7 +28,7 @@ struct StatCommand: EndpointCommand {
                 print(JSONValue.object(fields).text)
             } else {
                 if shownCount > 0 { print("") }
-                for line in fields.flatMap(Self.lines) { print(line.escapedForTerminal) }
+                for line in TextTable(rows: fields.flatMap(Self.rows)).lines { print(line.escapedForTerminal) }
             }
             shownCount += 1
         }
@@ -44,12 +45,12 @@ struct StatCommand: EndpointCommand {
         }
     }
 
-    private static func lines(_ field: JSONMember) -> [String] {
+    private static func rows(_ field: JSONMember) -> [[String]] {
         let words = field.name.split(separator: "_").joined(separator: " ")
         let label = labels[field.name] ?? words.prefix(1).uppercased() + String(words.dropFirst())
         var values = [text(field.value)]
         if case .object(let members) = field.value { values = members.map { "\($0.name): \(text($0.value))" } }
-        return values.enumerated().map { index, value in (index == 0 ? label : "").padded(15) + value }
+        return values.enumerated().map { index, value in [index == 0 ? label : "", value] }
     }
 
     private static func text(_ value: JSONValue) -> String { value.string ?? value.text }
