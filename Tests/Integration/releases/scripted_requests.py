@@ -66,6 +66,11 @@ DOCUMENTS = CONFIGURATIONS | {
     "manifest": '[{"path":"/{b}/{o}"},{"path":"/side/segment","range":"1-3"}]',
     "everything": '{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}',
     "trust": '{"Statement":[{"Effect":"Allow","Principal":{"AWS":"AUTH_admin"},"Action":"sts:AssumeRole"}]}',
+    "events": xml(
+        "NotificationConfiguration/TopicConfiguration",
+        "<Id>e</Id><Topic>arn:aws:sns:us-east-1:b:hook</Topic>"
+        + "".join(xml("Event", f"s3:Object{name}:*") for name in ("Created", "Removed", "Tagging")),
+    ),
     "replica": "x-ringfort-origin: import/1000000000.00000 2",
 }
 SETTINGS = "|".join(CONFIGURATIONS).replace("inventory", "inventory&id=i")
@@ -167,6 +172,15 @@ DELETE /({b}|missing|{full})
 """)
 S3_FORMS = table("POST /({b}|missing) ; Content-Type: multipart/form-data; boundary=B ; =({s3-form}|bad)")
 SWIFT_FORMS = table("POST /{b}(|/{new}) ; Content-Type: multipart/form-data; boundary=B ; =({swift-form}|bad)")
+MALFORMED = r"missing|bad|none[?&]|=none|(?<!If-Match): x|Number=0|=1000000000.00000$|replica$|Swift POST \S+version-id"
+# The writes whose records are compared. Most malformed ones are left out to save time.
+RECORDED_WRITES = [f"S3 {line}" for line in S3_OBJECT_WRITES] + [f"Swift {line}" for line in SWIFT_OBJECT_WRITES]
+RECORDED_WRITES = [line for line in RECORDED_WRITES if not re.search(MALFORMED, line)]
+RECORDED_WRITES += table("""
+S3 PUT /{b}/({slo}|{multipart}|{link})?(legal-hold ; ={legal-hold}|tagging ; ={tagging})
+S3 (PUT /{b}/{new}|POST /{b}/{new}?uploads) ; x-amz-storage-class: STANDARD_IA ; x-amz-tagging: a=b ; Expires: {future}
+S3 PUT /{b}/{new} ; x-amz-copy-source: {b}/{multipart}
+""")
 ACCOUNT_READS = table("(GET|HEAD|OPTIONS) (|?format=json|?format=xml&limit=1|?prefix=none|?limit=99999| ; {origin})")
 ACCOUNT_WRITES = table("""
 (POST|PUT)  ; (X-Account-Meta-A: {caller}|X-Account-Meta-Temp-URL-Key-2: {caller}|X-Account-Access-Control: bad)

@@ -152,6 +152,8 @@ class ScriptedStore(Store):
         super().__init__(directory)
         self.binary, self.connection, self.count = binary, None, 0
         self.kind, self.caller, self.made = "plain", "owner", {}
+        # If set, the S3 API writes every object with it.
+        self.storage_class = None
         self.constants = DOCUMENTS | {"etag": hashlib.md5(BODY.encode()).hexdigest(), "tar": archive()}
 
     def command(self, *arguments):
@@ -290,6 +292,8 @@ class ScriptedStore(Store):
         path = ACCOUNT + path if api == "Swift" else path
         query = dict(pair.partition("=")[::2] for pair in query.split("&") if pair)
         headers = dict(self.fill(item).split(": ", 1) for item in items if item[0] != "=")
+        if self.storage_class and re.fullmatch(r"S3 (PUT /\S+/[^?]+|POST \S+\?uploads)", line):
+            headers.setdefault("x-amz-storage-class", self.storage_class)
         self.path = path
         body = "".join(self.fill(item[1:]) for item in items if item[0] == "=").encode("latin-1")
         self.service = "s3"

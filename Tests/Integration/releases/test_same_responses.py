@@ -1,10 +1,12 @@
 """An earlier program and today's give the same responses to the same requests, for many callers and kinds of buckets.
 
+They also store the same records.
 `make same-responses PREVIOUS=COMMIT` builds the earlier one; RINGFORT_PREVIOUS names its binary.
 RINGFORT_TEST_REQUESTS=REGEX sends only the requests that match, such as `^locked: S3 DELETE`.
 """
 # run.py: level=test part=cluster
 
+import bisect
 import collections
 import concurrent.futures
 import difflib
@@ -12,12 +14,15 @@ import multiprocessing
 import os
 import re
 import tempfile
+import time
 import unittest
 
 from harness.ringfort import BINARY
+from s3_api.test_s3_notifications import Webhook
 
 from releases import scripted_requests as script
 from releases.scripted_store import CALLERS, KINDS, ScriptedStore, SetupError
+from releases.stored_records import live_records, normalize
 
 PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
 ONLY = re.compile(os.environ.get("RINGFORT_TEST_REQUESTS", ""))
@@ -54,6 +59,21 @@ STAGES = [
     ("user", ["plain"], {"IAM": script.SERVICE_ACTIONS}),
     ("account", ["plain"], {"Swift": script.ACCOUNT_WRITES}),
 ]
+ENABLE, SUSPEND = "S3 PUT /{b}?versioning ; ={enabled}", "S3 PUT /{b}?versioning ; ={versioning}"
+# The buckets whose records are compared: their kind, and the requests before and after a write's objects are made.
+RECORDED = {kind: (kind, [], []) for kind in ("plain", "versioned", "locked", "archiving")} | {
+    "suspended": ("plain", [ENABLE], [SUSPEND]),
+    "resumed": ("plain", [SUSPEND], [ENABLE]),
+    "classed": ("plain", [], []),
+    "notifying": ("versioned", [], []),
+    # Last, because a dynamic large object needs the shared container of its segments to be encrypted too.
+    "encrypted": ("plain", [f"S3 PUT /{name}?encryption ; ={{encryption}}" for name in ("{b}", "side")], []),
+}
+# Queued events, uploads, parts, completed markers, and what else the writes must leave.
+RECORD_MARKS = ["\0\0e", "\0\0u", "\0\0p", "\0\0c", ">null", "-old/", "x-deleted", "s3-encryption", "s3-retention"]
+RECORD_MARKS += [f"swift_{name}=" for name in ("version", "bytes", "link", "link_etag", "policy", "copies")]
+# These would change records at times of their own.
+PAUSED_WORKERS = ["upload-sweeper", "account-reaper", "notifications", "expirer", "lifecycle", "bucket-rules"]
 
 
 def checks(changes, request, made):
@@ -98,6 +118,45 @@ def play(store):
         store.remove()
 
 
+def record(store):
+    """The status of each of the owner's writes and the records that it has left, with keys like those of `play`."""
+    hook, writes = Webhook(None), [(0, ("all", "setup", "owner"), "200")]
+    try:
+        store.start()
+        store.command("policy", "create", "cold", "--replicas", "2")
+        store.command("settings", "set", "notifications.targets", f"hook=http://127.0.0.1:{hook.server_port}/")
+        store.command("workers", "pause", *PAUSED_WORKERS)
+        store.stop()
+        store.prepare()
+        for name, (store.kind, before, after) in RECORDED.items():
+            store.forget(bucket_too=True)
+            store.storage_class = "COLD" if name == "classed" else None
+            if name == "notifying":
+                store.must("S3 PUT /{b}?notification ; ={events}")
+                # Events stay queued while their target refuses them.
+                hook.status = 503
+            for request in filter(lambda request: ONLY.search(f"{name}: {request}"), script.RECORDED_WRITES):
+                start = time.time()
+                for setting in before:
+                    store.must(setting)
+                store.fill(request)
+                for setting in after:
+                    store.must(setting)
+                writes.append((start, (name, request, "owner"), store.send(request, "owner")[:3]))
+                store.forget(bucket_too=False)
+        store.disconnect()
+        store.command("rebalance", "wait", "--timeout", "60")
+        store.stop()
+        lines = {place: [status] for _, place, status in writes}
+        for seconds, text in live_records(store.data):
+            lines[writes[bisect.bisect(writes, (seconds,)) - 1][1]].append(text)
+        return {place: normalize(texts) for place, texts in lines.items()}
+    finally:
+        hook.close()
+        store.disconnect()
+        store.remove()
+
+
 def ask(store, changes, request, caller):
     store.caller = caller
     try:
@@ -117,21 +176,21 @@ def ask(store, changes, request, caller):
         return f"no response: {error!r}"
 
 
-def difference(before, after):
+def difference(before, after, width):
     """Only the statuses and error codes if those differ, because the rest follows from them."""
     sides = [[" ".join([text.partition("\n")[0], *re.findall("<Code>(\\w+)", text)[:1]])] for text in (before, after)]
     if sides[0] == sides[1]:
         sides = [re.split(r"\n|(?<=>)(?=<\w+>)|(?<=\},)", text) for text in (before, after)]
     lines = [line for line in list(difflib.unified_diff(*sides, n=0))[2:] if not line.startswith("@@")]
-    return "\n".join(f"{line[0]} {ascii(line[1:200])[1:-1]}" for line in lines)
+    return "\n".join(f"{line[0]} {ascii(line[1:width])[1:-1]}" for line in lines)
 
 
-def report(before, after, known=KNOWN):
+def report(before, after, known=KNOWN, width=200):
     """Each distinct difference, the most frequent first, with the requests that show it."""
     groups = collections.defaultdict(lambda: collections.defaultdict(list))
     for (kind, request, caller), response in before.items():
         if response != after[kind, request, caller]:
-            text, place = difference(response, after[kind, request, caller]), f"{kind}: {request} as {caller}"
+            text, place = difference(response, after[kind, request, caller], width), f"{kind}: {request} as {caller}"
             if not any(re.search(where, place) and re.search(what, text) for where, what, _ in known):
                 groups[text][request].append((kind, caller))
     lines = []
@@ -145,20 +204,33 @@ def report(before, after, known=KNOWN):
     return "\n".join(lines)
 
 
+def with_both_programs(function):
+    # Files in memory save the time of syncs.
+    folder = "/dev/shm" if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK) else None
+    stores = [ScriptedStore(path, tempfile.mkdtemp(prefix="ringfort-", dir=folder)) for path in (PREVIOUS, BINARY)]
+    # Threads would wait for each other's interpreter lock.
+    with concurrent.futures.ProcessPoolExecutor(2, multiprocessing.get_context("fork")) as pool:
+        return list(pool.map(function, stores))
+
+
 @unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier program: `make same-responses` builds one")
 class SameResponsesTests(unittest.TestCase):
     def test_both_programs_respond_alike(self):
-        # Files in memory save the time of syncs.
-        folder = "/dev/shm" if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK) else None
-        stores = [ScriptedStore(path, tempfile.mkdtemp(prefix="ringfort-", dir=folder)) for path in (PREVIOUS, BINARY)]
-        # Threads would wait for each other's interpreter lock.
-        with concurrent.futures.ProcessPoolExecutor(2, multiprocessing.get_context("fork")) as pool:
-            before, after = pool.map(play, stores)
+        before, after = with_both_programs(play)
         statuses = collections.Counter(response[0] + "xx" for response in before.values())
         print(f"{len(before)} responses compared:", dict(sorted(statuses.items())))
         self.assertTrue(before, "no request matches")
         self.assertEqual({response for response in before.values() if not response[0].isdigit()}, set())
         if differences := report(before, after):
+            self.fail(f"- is {PREVIOUS}, + is {BINARY}\n{differences}")
+
+    def test_both_programs_store_alike(self):
+        before, after = with_both_programs(record)
+        text = "\n".join(before.values())
+        print(len(re.findall("^(object|row) ", text, re.M)), f"records of {len(before) - 1} writes compared")
+        if not ONLY.pattern:
+            self.assertEqual([mark for mark in RECORD_MARKS if mark not in text], [], "the script leaves none of these")
+        if differences := report(before, after, known=[], width=None):
             self.fail(f"- is {PREVIOUS}, + is {BINARY}\n{differences}")
 
 
