@@ -559,7 +559,7 @@ for target in store {
 
 // With this the proxy's handlers do not check their executor at each call, which would cost a GET a tenth more.
 // IAM does without it, because Swift 6.3 crashes on its routes.
-for target in package.targets where ["Proxy", "S3API", "SwiftAPI", "ProxyTests"].contains(target.name) {
+for target in package.targets where ["Proxy", "S3API", "SwiftAPI", "ProxyTests", "Simulation"].contains(target.name) {
     target.swiftSettings?.append(.enableUpcomingFeature("NonisolatedNonsendingByDefault"))
 }
 
@@ -610,11 +610,11 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
     // Of two large modules only the parsers are compiled.
     let parsers = ["MultipartParser", "ParameterizedValue", "QueryParameters", "RangeHeader"]
     let text = ["ASCII", "ByteCursor", "HTTPDate+Parse", "SwiftTimestamp"].map { "Text/\($0).swift" }
-    let support = text + ["OperationError.swift", "Metadata/HeaderFields.swift"]
+    let support = text + ["OperationError.swift", "EncryptionProblem.swift", "HeaderFields.swift"]
     let parts: [String: (sources: [String], dependencies: [Target.Dependency])] = [
         "Proxy": (
-            parsers.map { "Gateway/HTTP/\($0).swift" } + support.map { "ObjectOperations/\($0)" },
-            ["Access", "HTTPServer", "S3Protocol", nioCore]
+            parsers.map { "Gateway/HTTP/\($0).swift" } + support.map { "Values/\($0)" },
+            ["Access", "HTTPServer", "S3Protocol", "StorageWire", nioCore]
         ),
         "NetworkAgent": (["DNS/DNSQuery.swift"], ["Addressing"]),
     ]

@@ -76,11 +76,13 @@ same-responses: build-program
 		cd Tests/Integration && RINGFORT=$(CURDIR)/$(DEVELOPMENT_PROGRAM) \
 		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_same_responses
 
-# Compiles the folders of the Proxy module without those that they must not need.
+# Compiles the folders of the Proxy module without those that they must not need, from the top down.
+PROXY_LAYERS := Objects LargeObjects Multipart Writes Versions Events Records Buckets Loop Metadata Replicas
 layers:
 	scripts/install-dependencies build
-	for omitted in "Gate Gateway" "ContainerWorkers"; do \
-		RINGFORT_PROXY_WITHOUT="$$omitted" swift build --target Proxy $(FAST) || exit; \
+	RINGFORT_PROXY_WITHOUT=Workers swift build --target Proxy $(FAST)
+	omitted="Gate Gateway"; for folder in "" Workers $(PROXY_LAYERS); do \
+		omitted="$$omitted $$folder"; RINGFORT_PROXY_WITHOUT="$$omitted" swift build --target Proxy $(FAST) || exit; \
 	done
 
 # The store's tests on a cross build for arm64, under qemu-user. Its Swift 6.2 cannot compile ProxyTests.

@@ -31,56 +31,52 @@ extension Store {
         let metadata = [
             ObjectHead.Header(name: Self.item, value: value), ObjectHead.Header(name: Self.mark + value, value: value),
         ]
-        TableRead.run(proxy, target) { outcome in
-            guard case .state(let state) = outcome else { return completion(.unavailable("\(outcome)")) }
-            ContainerChanges.put(proxy, target, policy: 0, metadata: metadata, state: state) { outcome in
-                if case .stored = outcome { completion(.done) } else { completion(.unavailable("\(outcome)")) }
-            }
+        proxy.spawn {
+            do {
+                let state = try await proxy.replicas.read(target)
+                let change = try await ContainerChanges(proxy, target).put(policy: 0, metadata: metadata, state: state)
+                if case .stored = change { completion(.done) } else { completion(.unavailable("\(change)")) }
+            } catch { completion(.unavailable("\(error)")) }
         }
     }
 
     /// Deletes a container that is there and has no objects.
     func remove(_ container: [UInt8], _ completion: @escaping (Deletion) -> Void) {
-        ContainerChanges.remove(proxy, target(container)) { outcome in
-            switch outcome {
-            case .stored: completion(.done)
-            case .missing, .deleted: completion(.missing)
-            case .notEmpty: completion(.notEmpty)
-            case .policyConflict, .unavailable: completion(.unavailable("\(outcome)"))
-            }
+        proxy.spawn {
+            do {
+                switch try await ContainerChanges(proxy, target(container)).remove() {
+                case .stored: completion(.done)
+                case .missing, .deleted: completion(.missing)
+                case .notEmpty: completion(.notEmpty)
+                case .policyConflict: completion(.unavailable("policyConflict"))
+                }
+            } catch { completion(.unavailable("\(error)")) }
         }
     }
 
     /// The number that a container was given last, if it is there.
     func look(at container: [UInt8], _ completion: @escaping (Found) -> Void) {
-        TableRead.run(proxy, target(container)) { outcome in
-            switch outcome {
-            case .unavailable(let failure): completion(.unavailable("\(failure)"))
-            case .state(let state):
-                guard state.isLive else { return completion(.register(.absent)) }
-                let value = state.head?.value(of: "X-Container-Meta-Number") ?? []
-                guard let number = Int(String(decoding: value, as: UTF8.self)) else {
-                    return completion(.damaged("a container without its metadata"))
-                }
-                let marks = (state.head?.metadata ?? []).filter { !$0.value.isEmpty && $0.name.starts(with: Self.mark) }
-                let oldest = marks.compactMap { Int(String(decoding: $0.value, as: UTF8.self)) }.min()
-                completion(.register(Register(body: number, type: oldest ?? 0)))
+        proxy.spawn {
+            let state: TableState
+            do { state = try await proxy.replicas.read(target(container)) } catch {
+                return completion(.unavailable("\(error)"))
             }
+            guard state.isLive else { return completion(.register(.absent)) }
+            let value = state.head?.value(of: "X-Container-Meta-Number") ?? []
+            guard let number = Int(String(decoding: value, as: UTF8.self)) else {
+                return completion(.damaged("a container without its metadata"))
+            }
+            let marks = (state.head?.metadata ?? []).filter { !$0.value.isEmpty && $0.name.starts(with: Self.mark) }
+            let oldest = marks.compactMap { Int(String(decoding: $0.value, as: UTF8.self)) }.min()
+            completion(.register(Register(body: number, type: oldest ?? 0)))
         }
     }
 
     /// The names of the account's containers; nil: no answer.
     func containers(_ completion: @escaping (Set<[UInt8]>?) -> Void) {
-        let query = ListTable(table: account.address(0), limit: 10_000)
-        TableListing.run(proxy, account, query) { outcome in
-            guard case .page(_, _, let entries) = outcome else { return completion(nil) }
-            var reader = WireReader(entries)
-            var names: Set<[UInt8]> = []
-            while reader.remaining > 0 {
-                guard let entry = try? ListingEntry(from: &reader) else { return completion(nil) }
-                if case .row(let row) = entry { names.insert(row.name) }
-            }
-            completion(names)
+        proxy.spawn {
+            let page = try? await proxy.replicas.page(account, after: [], limit: 10_000)
+            completion(page.map { Set($0.rows.map(\.name)) })
         }
     }
 }

@@ -96,8 +96,10 @@ extension Store {
     }
 
     fileprivate func deleteAccount(_ completion: @escaping (Written) -> Void) {
-        TableChanges.delete(proxy, TableTarget(cluster: proxy.cluster, account: Simulation.Mortal.deletedAccount)) {
-            if case .stored = $0 { completion(.done) } else { completion(.unavailable("\($0)")) }
+        run(completion, failed: Written.unavailable) {
+            let account = TableTarget(cluster: proxy.cluster, account: Simulation.Mortal.deletedAccount)
+            let change = try await proxy.replicas.delete(account)
+            return change.timestamp == nil ? .unavailable("\(change)") : .done
         }
     }
 }

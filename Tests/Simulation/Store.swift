@@ -77,14 +77,23 @@ struct Store {
 
     // MARK: Operations
 
+    /// Runs an operation as a task of the proxy. `completion` gets its result, or what `failed` makes of its error.
+    func run<Value>(
+        _ completion: @escaping (Value) -> Void, failed: @escaping (String) -> Value,
+        _ operation: @escaping () async throws -> Value
+    ) {
+        proxy.spawn {
+            let value: Value
+            do { value = try await operation() } catch { value = failed("\(OperationError(wrapping: error).asFailure)") }
+            completion(value)
+        }
+    }
+
     func create(isEventual: Bool, _ completion: @escaping (Written) -> Void) {
-        let table = table(isEventual: isEventual)
-        TableChanges.update(proxy, table, creates: true, policy: isEventual ? 1 : 0, metadata: []) { outcome in
-            switch outcome {
-            case .stored: completion(.done)
-            case .unavailable(let failure): completion(.unavailable("\(failure)"))
-            case .missing, .deleted, .notEmpty, .policyConflict: completion(.missing)
-            }
+        run(completion, failed: Written.unavailable) {
+            let change = try await proxy.replicas.update(
+                table(isEventual: isEventual), creates: true, policy: isEventual ? 1 : 0, metadata: [])
+            return change.timestamp == nil ? .missing : .done
         }
     }
 
@@ -104,8 +113,10 @@ struct Store {
                 patience: patience, sharing: sources,
                 onETag: onETag, completion)
         }
-        putSegments(number, type: Self.type(type)) { manifest in
-            guard let manifest else { return completion(.unavailable("a segment can't be stored")) }
+        proxy.spawn {
+            guard let manifest = try? await putSegments(number, type: Self.type(type)) else {
+                return completion(.unavailable("a segment can't be stored"))
+            }
             put(target(key), manifest.text, manifest.type, isNew: isNew, onETag: onETag, completion)
         }
     }
@@ -115,135 +126,86 @@ struct Store {
         isNew: Bool, patience: TimeAmount? = nil, sharing sources: [BodySource] = [],
         onETag: @escaping ([UInt8]) -> Void, _ completion: @escaping (Written) -> Void
     ) {
-        let keeper = Keeper<ObjectUpload>()
-        let upload = ObjectUpload(
-            proxy, target: target, condition: isNew ? { $0 == nil } : nil,
-            expectedLength: isSized ? Int64(body.count) : -1,
-            seal: { etag, size in
-                onETag(etag)
-                return ObjectHead(
-                    account: target.account, container: target.container, object: target.object, size: size,
-                    etag: etag, contentType: type, deleteAt: deleteAt)
-            },
-            completion: { [proxy] outcome in
-                // It may be used by who called until that has returned.
-                proxy.eventLoop.assumeIsolated().execute { keeper.value = nil }
-                switch outcome {
-                case .stored: completion(.done)
-                case .unavailable(let failure): completion(.unavailable("\(failure)"))
-                case .conditionFailed: completion(.exists)
-                case .refused: completion(.missing)
-                }
-            })
-        keeper.value = upload
-        let source = Source(body)
-        upload.onPause = { paused in
-            source.isPaused = paused
-            source.feed(upload)
-        }
-        if sources.isEmpty {
-            source.feed(upload)
-        } else {
-            let digest = BodyDigest()
-            digest.update(ByteBuffer(bytes: body))
-            upload.share(sources, etag: digest.finish()) { source.feed(upload) }
+        let upload = ObjectUpload(proxy, to: target, length: isSized ? Int64(body.count) : nil)
+        var waiting = Optional(completion)
+        run({ waiting.take()?($0) }, failed: Written.unavailable) {
+            let isShared = sources.isEmpty ? false : await upload.share(sources, etag: BodyDigest.md5(body))
+            for start in stride(from: 0, to: isShared ? 0 : body.count, by: 3_000) {
+                let piece = ByteBuffer(bytes: body[start...].prefix(3_000))
+                if start + 3_000 < body.count { try await upload.send(piece) } else { upload.write(piece) }
+            }
+            let whole = try await upload.finish()
+            onETag(whole.etag)
+            let head = ObjectHead(
+                account: target.account, container: target.container, object: target.object, size: whole.size,
+                etag: whole.etag, contentType: type, deleteAt: deleteAt)
+            let isAbsent: Precondition = { $0 == nil ? nil : .conditionFailed }
+            do throws(OperationError) {
+                try await proxy.records.commit(upload, head, if: isNew ? isAbsent : nil)
+                return .done
+            } catch {
+                if error.isFailedCondition { return .exists } else { throw error }
+            }
         }
         guard let patience else { return }
         proxy.eventLoop.assumeIsolated().scheduleTask(in: patience) {
-            guard let upload = keeper.value else { return }
-            keeper.value = nil
+            guard let completion = waiting.take() else { return }
             upload.cancel()
             completion(.abandoned)
         }
     }
 
     func get(_ key: Key, newest: Bool, onSources: @escaping ([BodySource]) -> Void = { _ in }, _ completion: @escaping (Found) -> Void) {
-        let keeper = Keeper<ObjectRead>()
-        let end: (Found) -> Void = { [proxy] found in
-            proxy.eventLoop.assumeIsolated().execute {
-                keeper.value?.end()
-                keeper.value = nil
+        run(completion, failed: Found.unavailable) {
+            let open: OpenRecord
+            switch try await proxy.records.opening(target(key), newest: newest) {
+            case .absent: return .register(.absent)
+            case .unreadable: return .damaged("head")
+            case .found(let found): open = found
             }
-            completion(found)
-        }
-        let read = ObjectRead(proxy, target: target(key), wanted: .body, newest: newest) { outcome in
-            switch outcome {
-            case .notFound: end(.register(.absent))
-            case .unavailable(let failure): end(.unavailable("\(failure)"))
-            case .found(let reply):
-                guard let head = try? ObjectHead(decoding: reply.head) else { return end(.damaged("head")) }
-                func found(_ body: some Collection<UInt8>) -> Found {
-                    guard let number = self.number(of: body) else { return .damaged("a body of \(body.count) bytes") }
-                    return .register(Register(body: number, type: Self.number(ofType: head.contentType)))
-                }
-                if StoredType(head.contentType).whole != nil {
-                    keeper.value?.gather(reply) { manifest in
-                        guard let manifest else { return end(.unavailable("the manifest broke off")) }
-                        readSegments(Array(manifest.readableBytesView)) { bytes in
-                            end(bytes.map(found) ?? .unavailable("a segment is missing"))
-                        }
-                    }
-                    return
-                }
-                onSources(keeper.value?.sources(of: reply) ?? [])
-                if let body = reply.body { return end(found(body.readableBytesView)) }
-                var bytes: [UInt8] = []
-                func pull(_ range: Range<Int64>) {
-                    keeper.value?.pull(range, of: reply, onChunk: { bytes += $0.readableBytesView }) { isWhole in
-                        guard isWhole else { return end(.unavailable(Self.brokenOff)) }
-                        guard range.upperBound < reply.bodyLength else { return end(found(bytes)) }
-                        pull(range.upperBound..<reply.bodyLength)
-                    }.resume()
-                }
-                // Fragments are read in two ranges that meet inside a stripe.
-                pull(0..<(proxy.cluster.fragments.isEmpty ? reply.bodyLength : reply.bodyLength * 3 / 7))
+            defer { open.close() }
+            func found(_ body: some Collection<UInt8>) -> Found {
+                guard let number = self.number(of: body) else { return .damaged("a body of \(body.count) bytes") }
+                return .register(Register(body: number, type: Self.number(ofType: open.head.contentType)))
             }
+            if case .manifest = open.record.kind {
+                guard let manifest = await open.readAll() else { return .unavailable("the manifest broke off") }
+                return await readSegments(Array(manifest.readableBytesView)).map(found) ?? .unavailable("a segment is missing")
+            }
+            onSources(open.sources)
+            if let body = open.reply.body { return found(body.readableBytesView) }
+            // Fragments are read in two ranges that meet inside a stripe.
+            let length = open.reply.bodyLength
+            let middle = proxy.cluster.fragments.isEmpty ? length : length * 3 / 7
+            var bytes: [UInt8] = []
+            for range in middle < length ? [0..<middle, middle..<length] : [0..<length] {
+                let isWhole = await proxy.wait { then in
+                    open.stream(range, onChunk: { bytes += $0.readableBytesView }, onEnd: then).resume()
+                }
+                guard isWhole else { return .unavailable(Self.brokenOff) }
+            }
+            return found(bytes)
         }
-        keeper.value = read
-        read.start()
     }
 
     /// As HEAD does: what is found is told by its ETag.
     func look(at key: Key, numbers: @escaping ([UInt8]) -> Int?, _ completion: @escaping (Found) -> Void) {
-        let keeper = Keeper<ObjectRead>()
-        let read = ObjectRead(proxy, target: target(key), wanted: .head) { [proxy] outcome in
-            proxy.eventLoop.assumeIsolated().execute {
-                keeper.value?.end()
-                keeper.value = nil
-            }
-            switch outcome {
-            case .notFound: completion(.register(.absent))
-            case .unavailable(let failure): completion(.unavailable("\(failure)"))
-            case .found(let reply):
-                guard let head = try? ObjectHead(decoding: reply.head), let number = numbers(head.etag) else {
-                    return completion(.damaged("head"))
-                }
-                completion(.register(Register(body: number, type: Self.number(ofType: head.contentType))))
-            }
+        run(completion, failed: Found.unavailable) {
+            let found = try await proxy.records.lookUp(target(key))
+            guard found.reply != nil else { return .register(.absent) }
+            guard let head = found.stored?.head, let number = numbers(head.etag) else { return .damaged("head") }
+            return .register(Register(body: number, type: Self.number(ofType: head.contentType)))
         }
-        keeper.value = read
-        read.start()
     }
 
     func delete(_ key: Key, _ completion: @escaping (Written) -> Void) {
-        ObjectChanges.delete(proxy, target(key)) { completion(Self.written($0)) }
+        run(completion, failed: Written.unavailable) { try await proxy.records.delete(target(key)) == nil ? .missing : .done }
     }
 
     func post(_ key: Key, _ type: Int, _ completion: @escaping (Written) -> Void) {
-        ObjectChanges.update(
-            proxy, target(key),
-            change: { reply in
-                guard var head = try? ObjectHead(decoding: reply.head) else { return nil }
-                head.contentType = StoredType(head.contentType).with(visible: Self.type(type)).bytes
-                return head
-            }, completion: { completion(Self.written($0)) })
-    }
-
-    private static func written(_ outcome: ObjectChanges.Outcome) -> Written {
-        switch outcome {
-        case .stored: .done
-        case .missing: .missing
-        case .unavailable(let failure): .unavailable("\(failure)")
+        run(completion, failed: Written.unavailable) {
+            let time = try await proxy.records.update(target(key)) { $0.head.with(type: $0.type.with(visible: Self.type(type))) }
+            return time == nil ? .missing : .done
         }
     }
 
@@ -255,10 +217,7 @@ struct Store {
         let query = ListTable(
             table: table.address(0), limit: page.limit, marker: page.marker, endMarker: page.endMarker,
             prefix: page.prefix, delimiter: page.delimiter, reverse: page.isReversed)
-        TableListing.run(proxy, table, query) { outcome in
-            guard case .page(_, _, let entries) = outcome else { return completion(nil) }
-            completion(try? Self.lines(entries))
-        }
+        run(completion, failed: { _ in nil }) { try Self.lines(await proxy.replicas.list(table, query).encodedEntries) }
     }
 
     private static func lines(_ entries: ByteBuffer) throws -> [[UInt8]: Page.Line] {
@@ -274,31 +233,4 @@ struct Store {
         }
         return lines
     }
-
-    /// Gives an upload its bytes, and waits while it is told to.
-    private final class Source {
-        var isPaused = false
-        private var rest: ArraySlice<UInt8>
-        private var isFeeding = false
-        private var isOver = false
-
-        init(_ body: [UInt8]) { rest = body[...] }
-
-        func feed(_ upload: ObjectUpload) {
-            guard !isFeeding, !isOver else { return }
-            isFeeding = true
-            while !isPaused, !rest.isEmpty {
-                let piece = ByteBuffer(bytes: rest.prefix(3_000))
-                rest = rest.dropFirst(3_000)
-                upload.write(piece)
-            }
-            isFeeding = false
-            guard rest.isEmpty else { return }
-            isOver = true
-            upload.finish()
-        }
-    }
-
-    /// Holds an operation until its answer has come.
-    final class Keeper<Value: AnyObject> { var value: Value? }
 }

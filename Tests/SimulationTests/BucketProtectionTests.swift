@@ -38,10 +38,10 @@ struct BucketProtectionTests {
     }
 
     private func set(_ items: [ObjectHead.Header], _ cluster: BucketCluster) throws {
-        let outcome = try withTable(cluster) {
-            TableChanges.update($0, $1, creates: false, policy: UpdateTable.anyPolicy, metadata: items, completion: $2)
+        let change: TableChange? = try withTable(cluster) { loop, table, done in
+            loop.spawn { done(try? await loop.replicas.update(table, metadata: items)) }
         }
-        guard case .stored = outcome else { throw Simulation.Failure(description: "\(outcome)") }
+        guard case .stored? = change else { throw Simulation.Failure(description: String(describing: change)) }
         cluster.world.run(until: cluster.world.now + BucketModel.settingsDelay)
     }
 

@@ -56,7 +56,7 @@ struct SiteBacklogTests {
             let proxy = try #require(process.proxy)
             var reports: [ReplicationReport]?
             world.after(0, in: process.life, on: process.loop) {
-                ReplicationReport.all(proxy) { reports = (try? $0.get()) ?? [] }
+                proxy.spawn { reports = (try? await ReplicationReport.all(proxy)) ?? [] }
             }
             try home.wait(for: "the report") { reports != nil }
             return reports?.first?.backlog

@@ -9,6 +9,7 @@ import Synchronization
 
 /// The audit log's container, in the store's own account and the first storage policy, which cannot be removed.
 package struct ClusterAuditStore: AuditStore {
+    private let loop: NIOLoopBound<ProxyLoop>
     private let objects: NIOLoopBound<OwnObjects>
     private let isCancelled: @Sendable () -> Bool
 
@@ -25,6 +26,7 @@ package struct ClusterAuditStore: AuditStore {
         objects = try loop.eventLoop.submit {
             NIOLoopBound(OwnObjects(loop.value, container: "audit", policy: 0), eventLoop: loop.eventLoop)
         }.wait()
+        self.loop = loop
         self.isCancelled = isCancelled
     }
 
@@ -40,30 +42,30 @@ package struct ClusterAuditStore: AuditStore {
     }
 
     package func create(_ name: String, _ bytes: [UInt8]) throws -> Bool {
-        try wait { $0.put(name, [ByteBuffer(bytes: bytes)], replacing: nil, then: $1) }
+        try wait { try await $0.put(name, [ByteBuffer(bytes: bytes)], replacing: nil) }
     }
 
     package func read(_ name: String) throws -> [UInt8]? {
-        let body: ByteBuffer? = try wait { $0.get(name, range: { 0..<$0 }, then: $1) }
+        let body: ByteBuffer? = try wait { try await $0.get(name) }
         return body?.withUnsafeReadableBytes { Array($0) }
     }
 
     package func names(prefix: String, after marker: String, limit: Int) throws -> [String] {
-        let rows: [TableRow] = try wait { $0.list(prefix: prefix, after: marker, limit: limit, then: $1) }
+        let rows: [TableRow] = try wait { try await $0.list(prefix: prefix, after: marker, limit: limit) }
         return rows.map { String(decoding: $0.name, as: UTF8.self) }
     }
 
     package func remove(_ name: String) throws {
-        try wait { objects, done in objects.remove(name) { done($0.map { .failure($0) } ?? .success(())) } }
+        try wait { try await $0.remove(name) }
     }
 
     private func wait<Value: Sendable>(
-        _ call: @escaping @Sendable (OwnObjects, @escaping (Result<Value, StorageFailure>) -> Void) -> Void
+        _ call: nonisolated(nonsending) @escaping @Sendable (OwnObjects) async throws -> Value
     ) throws -> Value {
         let (outcome, deadline) = (Outcome<Value>(), ContinuousClock.now + Self.timeout)
-        objects.eventLoop.execute { [objects] in
-            call(objects.value) { result in
-                outcome.result.withLock { $0 = result }
+        objects.eventLoop.execute { [loop, objects] in
+            loop.value.future { try await call(objects.value) }.whenComplete { result in
+                outcome.result.withLock { $0 = result.mapError { OperationError(wrapping: $0).asFailure } }
                 outcome.arrival.change()
             }
         }

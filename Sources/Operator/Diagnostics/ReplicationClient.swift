@@ -19,25 +19,29 @@ package final class ReplicationClient {
 
     deinit { proxy.close() }
 
-    package func reports() throws -> [ReplicationReport] { try wait { ReplicationReport.all($0, then: $1) } }
+    package func reports() throws -> [ReplicationReport] {
+        try wait { loop in loop.future { try await ReplicationReport.all(loop) } }
+    }
 
     package func compare(
         account: [UInt8], bucket: [UInt8], remotes: [String: Remote], only: String?, repairs: Bool
     ) throws -> [BucketComparison.Summary] {
-        try wait { [keys] loop, done in
+        try wait { [keys] loop in
             loop.objectKeys = keys
-            BucketComparison.run(
-                loop, account: account, bucket: bucket, remotes: remotes, only: only, repairs: repairs, then: done)
+            return loop.future {
+                try await BucketComparison.run(
+                    loop, account: account, bucket: bucket, remotes: remotes, only: only, repairs: repairs)
+            }
         }
     }
 
-    private func wait<Value: Sendable>(
-        _ operation: @escaping @Sendable (ProxyLoop, @escaping (Result<Value, ReplicationFailure>) -> Void) -> Void
-    ) throws -> Value {
-        let promise = proxy.eventLoop.makePromise(of: Value.self)
-        proxy.eventLoop.execute { [proxy] in
-            operation(proxy.loop.value) { promise.completeWith($0.mapError { CommandError($0.description) }) }
+    private func wait<Value: Sendable>(_ start: @escaping @Sendable (ProxyLoop) -> EventLoopFuture<Value>) throws
+        -> Value
+    {
+        do {
+            return try proxy.eventLoop.flatSubmit { [proxy] in start(proxy.loop.value) }.wait()
+        } catch let failure as ReplicationFailure {
+            throw CommandError(failure.description)
         }
-        return try promise.futureResult.wait()
     }
 }

@@ -1,3 +1,4 @@
+import NIOCore
 import StorageWire
 
 /// Which account has the bucket of a name: S3's buckets share one namespace, while each account has its own for
@@ -29,9 +30,9 @@ package struct BucketIndex {
     }
 
     package func find(_ name: [UInt8]) async throws -> Entry? {
-        guard let (reply, object) = try await request.loop.find(target(name)) else { return nil }
-        return object.headers.first { $0.name == Self.owner }.map {
-            Entry(account: $0.value, timestamp: reply.timestamp)
+        guard let record = try await request.loop.records.find(target(name)) else { return nil }
+        return record.head.headers.first { $0.name == Self.owner }.map {
+            Entry(account: $0.value, timestamp: record.reply.timestamp)
         }
     }
 
@@ -40,29 +41,23 @@ package struct BucketIndex {
         let (loop, target) = (request.loop, try await target(name))
         let metadata = ObjectMetadata(
             contentType: Array("application/json".utf8), items: [MetadataItem(name: Self.owner, value: account)])
-        var upload: ObjectUpload?
-        defer { withExtendedLifetime(upload) {} }
-        let outcome = await request.wait { then in
-            upload = ObjectUpload(
-                loop, target: target,
-                condition: { $0.flatMap { ObjectHead(live: $0, loop) } == nil || $0?.timestamp == entry?.timestamp },
-                expectedLength: 0, seal: { ObjectHead(target, etag: $0, size: $1, metadata: metadata) },
-                completion: then)
-            upload?.finish()
+        let isFree: Precondition = { reply in
+            let isTaken = reply.flatMap { ObjectHead(live: $0, loop) } != nil && reply?.timestamp != entry?.timestamp
+            return isTaken ? OperationError(.conflict) : nil
         }
-        switch outcome {
-        case .stored: return true
-        case .conditionFailed, .refused: return false
-        case .unavailable(let failure): throw failure
+        do {
+            try await loop.records.put(ByteBuffer(), at: target, metadata, if: isFree)
+            return true
+        } catch {
+            guard error.isFailedCondition else { throw error }
+            return false
         }
     }
 
     /// Frees a name, if the account has it.
     package func release(_ name: [UInt8], of account: [UInt8]) async throws {
         guard try await find(name)?.account == account else { return }
-        let target = try await target(name)
-        let outcome = await request.wait { ObjectRemoval.run(request.loop, target, completion: $0) }
-        if case .unavailable(let failure) = outcome { throw failure }
+        _ = try await ObjectDeletion(request.loop, WritePlan(try await target(name))).run()
     }
 
     private func target(_ name: [UInt8]) async throws -> ObjectTarget {
@@ -70,7 +65,7 @@ package struct BucketIndex {
         let target = ObjectTarget(
             cluster: request.loop.cluster, policy: facts.head.policy, account: LeftSegments.account,
             container: Self.container, containerHash: facts.hash, object: name)
-        guard let target else { throw StorageFailure.unknownPolicy }
+        guard let target else { throw OperationError(.unknownPolicy) }
         return target
     }
 }

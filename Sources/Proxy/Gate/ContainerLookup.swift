@@ -13,7 +13,7 @@ struct ContainerLookup {
         var head: TableHead?
     }
 
-    static let uncertainAccount = StorageFailure(.unreachable, "no majority of the account's replicas")
+    static let uncertainAccount = OperationError(StorageFailure(.unreachable, "no majority of the account's replicas"))
 
     private let request: ProxyRequest
     private var loop: ProxyLoop { request.loop }
@@ -35,7 +35,7 @@ struct ContainerLookup {
             return true
         }
         let isEnough = acceptsMinority && loop.cluster.acceptsMinority != nil
-        let state = try await loop.read(target, acceptsMinority: isEnough ? acceptMinority : nil)
+        let state = try await loop.replicas.read(target, acceptsMinority: isEnough ? acceptMinority : nil)
         let isUsable = !state.isRefusedAccount(at: request.now)
         if isUsable, isCertain {
             cache.insert(account: target.hash, head: state.head, generation: generation, now: loop.eventLoop.now)
@@ -59,9 +59,7 @@ struct ContainerLookup {
         guard account.isUsable else { return nil }
         let target = TableTarget(cluster: loop.cluster, account: accountName, container: name)
         let asked = loop.eventLoop.now
-        let state = try await request.wait {
-            BucketClosure.read(loop, target, acceptsMinority: loop.cluster.acceptsMinority, then: $0)
-        }.get()
+        let state = try await BucketClosure(loop, target).read(acceptsMinority: loop.cluster.acceptsMinority)
         guard account.isCertain || state.head.map({ loop.cluster.isEventual($0.policy) }) ?? false else {
             throw Self.uncertainAccount
         }
@@ -69,17 +67,17 @@ struct ContainerLookup {
         let quotas = Quotas(container: head, account: account.head, policy: loop.cluster.policyName(head.policy))
         request.gateway.storedDocuments.check(head)
         let own = loop.defaultEncryption(of: head)
-        let inherited = await request.wait {
-            SegmentEncryption.findDefault(of: target, own: own, loop, then: $0)
+        var encryption = own
+        var isComplete = true
+        do { encryption = try await SegmentEncryption.findDefault(of: target, own: own, loop) ?? own } catch {
+            // Only a request that stores bytes needs the other bucket.
+            guard request.isRead || request.head.method == .delete else { throw error }
+            isComplete = false
         }
         let facts = ContainerFacts(
             of: target.hash, head: head, account: account.head, quotas: quotas.isEmpty ? nil : quotas,
-            encryption: (try? inherited.get()) ?? own)
-        switch inherited {
-        case .success: cache.insert(facts, generation: generation, now: asked)
-        // Only a request that stores bytes needs the other bucket.
-        case .failure(let failure): if !request.isRead, request.head.method != .delete { throw failure }
-        }
+            encryption: encryption)
+        if isComplete { cache.insert(facts, generation: generation, now: asked) }
         return facts
     }
 }

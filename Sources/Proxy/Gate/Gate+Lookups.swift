@@ -60,7 +60,8 @@ extension Gate {
     /// The keys for temporary URLs and forms: the account's, which open all of it, and the container's.
     package func signingKeys(ofContainer name: [UInt8], in account: [UInt8]) async throws -> [SigningKey] {
         guard !request.gateway.users.isSuspended(storageAccount: account, now: request.gateway.now()) else { return [] }
-        let ofAccount = try await request.loop.read(TableTarget(cluster: request.loop.cluster, account: account)).head
+        let ofAccount = try await request.loop.replicas.read(TableTarget(cluster: request.cluster, account: account))
+            .head
         let ofContainer = try await lookup.container(name, in: account)?.head
         return LinkKeySlot.ofAccount.compactMap {
             $0.key(of: ofAccount, opening: Pass(account: account, container: nil), request.gateway.users)
@@ -85,7 +86,7 @@ extension Gate {
         case .bucket: facts.bucket = .some(try await lookup.container(access.bucket ?? [], in: access.account))
         case .archive(let name): facts.archive = .some(try await lookup.container(name, in: access.account))
         case .accountACL:
-            let head = try await loop.read(TableTarget(cluster: loop.cluster, account: access.account)).head
+            let head = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: access.account)).head
             facts.accountACL = .some(head?.value(of: "X-Account-Access-Control").map { AccountACL(stored: $0) })
         case .acceptsNames(let account):
             try await request.learn(.namesInAccount(account))
@@ -94,7 +95,7 @@ extension Gate {
         case .uploadEncryption(let id):
             facts.uploadEncryption = .some(nil)
             guard UploadName.isID(id), let target = try target(of: access, in: bucket) else { return }
-            let upload = try await loop.find(target.beside(UploadName.upload(target.object, id)))
+            let upload = try await loop.records.find(target.beside(UploadName.upload(target.object, id)))
             facts.uploadEncryption = .some(upload?.head.bodyLock?.method)
         }
     }
@@ -104,10 +105,10 @@ extension Gate {
         -> ObjectHead?
     {
         guard let target = try target(of: access, in: bucket) else { return nil }
-        if case .version(let id)? = version { return try await request.loop.find(target.version(id))?.head }
-        let object = try await request.loop.find(target)?.head
+        if case .version(let id)? = version { return try await request.loop.records.find(target.version(id))?.head }
+        let object = try await request.loop.records.find(target)?.head
         guard let current = object?.currentVersion else { return object }
-        return version == nil ? try await request.loop.find(target.version(current))?.head : nil
+        return version == nil ? try await request.loop.records.find(target.version(current))?.head : nil
     }
 
     /// In the S3 API, the version `null` may have moved from its key to the other versions.
@@ -116,25 +117,25 @@ extension Gate {
     {
         guard version == .unversioned, api == .s3 else { return version }
         if facts.bucket == nil { try await lookUp(.bucket, for: access, &facts) }
-        guard let bucket = facts.bucket ?? nil, bucket.hasVersions, let target = try target(of: access, in: bucket)
-        else {
-            return version
-        }
-        return try await request.wait { NullVersion.find(request.loop, target, then: $0) }.get()
+        guard let bucket = facts.bucket ?? nil, bucket.hasVersions, let key = access.key else { return version }
+        guard let plan = bucket.plan(for: key, in: request.cluster) else { throw OperationError(.unknownPolicy) }
+        return try await NullVersion(request.loop, plan).locate() ?? .unversioned
     }
 
     private func target(of access: AccessRequest, in bucket: ContainerFacts?) throws -> ObjectTarget? {
         guard let bucket, let key = access.key else { return nil }
-        guard let target = bucket.target(key, in: request.loop.cluster) else { throw StorageFailure.unknownPolicy }
+        guard let target = bucket.target(key, in: request.loop.cluster) else { throw OperationError(.unknownPolicy) }
         return target
     }
 }
 
 extension ProxyRequest {
     /// Asks the identity service, if that runs on another node and its response is not cached.
-    func learn(_ question: IdentityQuestion) async throws(StorageFailure) {
+    func learn(_ question: IdentityQuestion) async throws(OperationError) {
         guard let service = gateway.users.distantIdentity, !service.knows(question, now: gateway.now()) else { return }
         let isReachable: Bool = await waitForOtherThread { service.ask(question, now: gateway.now(), then: $0) }
-        guard isReachable else { throw StorageFailure(.unreachable, "the identity service is unreachable") }
+        guard isReachable else {
+            throw OperationError(StorageFailure(.unreachable, "the identity service is unreachable"))
+        }
     }
 }

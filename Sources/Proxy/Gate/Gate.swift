@@ -261,12 +261,13 @@ package struct Gate {
     package func confirmUnchanged() async throws {
         guard request.loop.eventLoop.now - request.began > Self.quickBody else { return }
         if let signer = requester.signer, !request.gateway.users.isUnchanged(signer, now: request.gateway.now()) {
-            throw StorageFailure(.busy, "the key or the rights of the user have changed during the request")
+            let failure = StorageFailure(.busy, "the key or the rights of the user have changed during the request")
+            throw OperationError(failure)
         }
         if let known = request.bucket?.head,
             try await lookup.container(known.container, in: known.account)?.head.hasSettings(of: known) != true
         {
-            throw StorageFailure(.busy, "the container has changed during the request")
+            throw OperationError(StorageFailure(.busy, "the container has changed during the request"))
         }
         try request.checkConnected()
     }
@@ -307,7 +308,7 @@ package struct Gate {
         _ permission: AccessControlList.Permission, ofObjectIn access: AccessRequest, _ facts: AccessFacts
     ) async throws {
         guard let bucket = facts.bucket ?? nil, let object = try await findObject(access.version, access, bucket),
-            object.isPlain || StoredType(object.contentType).whole?.upload != nil,
+            object.isPlain || object.storedType.manifest?.upload != nil,
             requester.isGranted(permission, by: object, in: bucket.head)
         else { throw OperationError(.forbidden) }
     }
@@ -317,7 +318,7 @@ package struct Gate {
     {
         guard let bucket = facts.bucket ?? nil, let key = access.key else { throw OperationError(.notFound) }
         try bucket.requireState(for: access.action, on: key, request)
-        guard let target = bucket.target(key, in: request.loop.cluster) else { throw StorageFailure.unknownPolicy }
+        guard let target = bucket.target(key, in: request.loop.cluster) else { throw OperationError(.unknownPolicy) }
         return ObjectPermit(
             request, access, grant: grant, bucket: bucket, target: target,
             namesNullVersion: access.action.takesVersion && namedVersion == .unversioned)

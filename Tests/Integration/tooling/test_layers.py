@@ -22,7 +22,7 @@ extension Request {
 def check(files):
     """Returns the problems in a tree that has these files, a worker, and a request in the lowest layer."""
     request = "class Request { func fail(_ e: Int) {} }"
-    files = {"ContainerWorkers/Worker.swift": WORKER, "ObjectOperations/Request.swift": request, **files}
+    files = {"Workers/Worker.swift": WORKER, "Values/Request.swift": request, **files}
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             path = pathlib.Path(root, "Sources/Proxy", name)
@@ -36,7 +36,7 @@ def check(files):
 class LayerTests(unittest.TestCase):
     def test_a_use_of_a_higher_or_neighbouring_folder_is_reported(self):
         for folder, code, name in (
-            ("ObjectOperations", "let entry: Worker? = nil", "Worker"),
+            ("Values", "let entry: Worker? = nil", "Worker"),
             ("Gateway", "sign()", "sign"),
             ("Gateway", "print(request.bucket)", "bucket"),
             ("Gateway", "request.fail(code: 1)", "fail"),
@@ -47,7 +47,7 @@ class LayerTests(unittest.TestCase):
             with self.subTest(code):
                 self.assertEqual(
                     check({f"{folder}/A.swift": f"func work() {{\n{code}\n}}"}),
-                    [f"Sources/Proxy/{folder}/A.swift:2: uses '{name}' of ContainerWorkers/Worker.swift"],
+                    [f"Sources/Proxy/{folder}/A.swift:2: uses '{name}' of Workers/Worker.swift"],
                 )
 
     def test_lower_folders_comments_strings_and_local_names_are_accepted(self):

@@ -145,25 +145,17 @@ final class TestProjects {
 
     func addBucket(_ name: String, to project: String, prefix: String = "AUTH_") throws {
         let (account, bucket) = (Array((prefix + project).utf8), Array(name.utf8))
-        let done = eventLoop.makePromise(of: Void.self)
-        eventLoop.execute { [loop] in
+        try eventLoop.flatSubmit { [loop] in
             let loop = loop.value
-            func create(_ table: TableTarget, then: @escaping () -> Void) {
-                TableChanges.update(loop, table, creates: true, policy: UpdateTable.anyPolicy, metadata: []) {
-                    (_: TableChanges.Outcome) in then()
+            return loop.future {
+                let listing = TableTarget(cluster: loop.cluster, account: account)
+                for table in [listing, TableTarget(cluster: loop.cluster, account: account, container: bucket)] {
+                    try await loop.replicas.update(table, creates: true, metadata: [])
                 }
+                let now = Timestamp(ticks: loop.timestamps.wallTicks())
+                try await loop.replicas.putRow(of: bucket, policy: 0, in: listing, at: now, deleted: false)
             }
-            let listing = TableTarget(cluster: loop.cluster, account: account)
-            create(listing) {
-                create(TableTarget(cluster: loop.cluster, account: account, container: bucket)) {
-                    let now = Timestamp(ticks: loop.timestamps.wallTicks())
-                    TableChanges.list(loop, bucket, policy: 0, in: listing, at: now, deleted: false) { _ in
-                        done.succeed()
-                    }
-                }
-            }
-        }
-        try done.futureResult.wait()
+        }.wait()
     }
 }
 

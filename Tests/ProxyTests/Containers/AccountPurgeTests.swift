@@ -19,14 +19,12 @@ import Testing
             contentType: "a/b".bytes
         ).with(S3Item.legalHold, "ON".bytes)
         cluster.update(target, to: held.encoded(), above: time, on: 2)
-        let rows: [TableRow] = await cluster.run { loop, done in
-            TablePage.read(loop, cluster.container(), after: [], limit: 1) { done((try? $0.get().rows) ?? []) }
-        }
+        let rows = try await cluster.run { try await $0.replicas.page(cluster.container(), after: [], limit: 1).rows }
         try #require(rows.count == 1)
         func isLocked() async -> Bool? {
-            await cluster.run { loop, done in
-                AccountPurge(loop, account: target.account).firstLock(among: rows, of: target.container)
-                    .assumeIsolated().whenComplete { done(try? $0.map { $0 != nil }.get()) }
+            try? await cluster.run { loop in
+                try await AccountPurge(loop, account: target.account).firstLock(among: rows, of: target.container)
+                    != nil
             }
         }
 
@@ -55,21 +53,20 @@ import Testing
                 #expect(try await proxy.send(door.request(by: .owner)).status == 200)
             }
             try await proxy.set([S3Item.lock: ""], of: "main")
-            let mayHaveLocks: Bool? = await proxy.cluster.run { loop, done in
-                AccountPurge(loop, account: TestProxy.account).mayHaveLocks("main".bytes)
-                    .assumeIsolated().whenComplete { done(try? $0.get()) }
+            let mayHaveLocks = try await proxy.cluster.run { loop in
+                try await AccountPurge(loop, account: TestProxy.account).mayHaveLocks("main".bytes)
             }
             #expect(mayHaveLocks == true)
 
             let deletion = Door.swift("deleteAccount", "DELETE /").request(by: .reseller)
             #expect(try await proxy.send(deletion).status == (isHeld ? 409 : 204))
 
-            let step: AccountPurge.Step? = await proxy.cluster.run { loop, done in
+            let step = try await proxy.cluster.run { loop in
                 let purge = AccountPurge(loop, account: TestProxy.account)
-                purge.row(of: "main".bytes).unwrap(orError: StorageFailure(.io)).assumeIsolated()
-                    .flatMap { purge.empty($0, after: []) }.whenComplete { done(try? $0.get()) }
+                let row = try await purge.row(of: "main".bytes)
+                return try await purge.empty(#require(row), after: [])
             }
-            if case .locked = try #require(step) { #expect(isHeld) } else { #expect(!isHeld) }
+            if case .locked = step { #expect(isHeld) } else { #expect(!isHeld) }
         }
     }
 }

@@ -11,10 +11,8 @@ import Testing
     private static func withDeletedBucket() async throws -> TestCluster {
         let cluster = try await TestCluster(skews: [0, -60 * 100_000, 60 * 100_000])
         #expect(await cluster.create().isStored)
-        let closure: Result<Timestamp?, StorageFailure> = await cluster.run { loop, done in
-            BucketClosure.close(loop, cluster.container(), then: done)
-        }
-        #expect(try closure.get() != nil)
+        let closure = try await cluster.run { loop in try await BucketClosure(loop, cluster.container()).close() }
+        #expect(closure != nil)
         #expect(await cluster.deleteContainer().isStored)
         return cluster
     }
@@ -46,13 +44,13 @@ import Testing
             for node in cluster.nodes.dropFirst() { node.fault = .refuses(.unreachable) }
             let table = cluster.container()
             let metadata = state.head.map { [TableHead.madeAnew(after: $0.deleted)] } ?? []
-            let reply: Result<StorageReply, StorageFailure> = await cluster.run { loop, done in
+            let reply = try? await cluster.run { loop in
                 let creation = UpdateTable(
                     table: table.address(0), timestamp: loop.timestamps.next(), creates: true,
                     account: table.account, container: table.container, policy: 0, metadata: metadata)
-                loop.ask(.updateTable(creation), of: 0, then: done)
+                return try await loop.replicas.reply(to: .updateTable(creation), from: 0)
             }
-            #expect((try? reply.get()) != nil)
+            #expect(reply != nil)
         }
         cluster.nodes[1].fault = nil
         #expect(await cluster.admittingState()?.isLive == true)
@@ -67,13 +65,13 @@ import Testing
         #expect(await cluster.create().isStored)
         _ = await cluster.commits {
             let table = cluster.container()
-            let reply: Result<StorageReply, StorageFailure> = await cluster.run { loop, done in
+            let reply = try? await cluster.run { loop in
                 let change = UpdateTable(
                     table: table.address(0), timestamp: loop.timestamps.next(), creates: false,
                     account: table.account, container: table.container, policy: 0, metadata: [Self.versioning("True")])
-                loop.ask(.updateTable(change), of: 0, then: done)
+                return try await loop.replicas.reply(to: .updateTable(change), from: 0)
             }
-            #expect((try? reply.get()) != nil)
+            #expect(reply != nil)
         }
         for silent in [2, 0] {
             cluster.heal()
@@ -89,12 +87,10 @@ import Testing
         let old = ContainerFacts(of: cluster.container().hash, head: try #require(await cluster.admittingState()?.head))
         #expect(await cluster.put("o", [1], proxy: 1).isStored)
         #expect(await cluster.create(metadata: [Self.versioning("True")]).isStored)
-        let deletion: TestCluster.Written = await cluster.run { loop, done in
-            var target = cluster.target("o")
-            target.bucket = old
-            ObjectChanges.delete(loop, target) { done(TestCluster.written($0)) }
+        let error = await #expect(throws: OperationError.self) {
+            try await cluster.run { loop in try await loop.records.delete(cluster.target("o").admitted(by: old)) }
         }
-        #expect(deletion.isUnavailable)
+        #expect(error?.failure != nil)
         #expect(await cluster.get("o") == .body([1]))
         try await cluster.stop()
     }
@@ -114,10 +110,6 @@ import Testing
 
 extension TestCluster {
     fileprivate func admittingState() async -> TableState? {
-        await run { loop, done in
-            BucketClosure.read(loop, self.container()) { outcome in
-                if case .state(let state) = outcome { done(state) } else { done(nil) }
-            }
-        }
+        try? await run { loop in try await BucketClosure(loop, self.container()).read() }
     }
 }

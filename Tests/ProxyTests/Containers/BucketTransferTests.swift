@@ -16,11 +16,11 @@ struct BucketTransferTests {
     private func transfer(
         _ cluster: TestCluster, _ from: String, _ to: String, _ mode: BucketTransfer.Mode = .run, commits: Bool = true
     ) async -> BucketTransfer.Report? {
-        await cluster.run { loop, done in
+        try? await cluster.run { loop in
             let transfer = BucketTransfer(loop, bucket: bytes("c"), from: bytes(from), to: bytes(to))
             transfer.cacheTime = .milliseconds(1)
             transfer.hasCurrentRings = { commits }
-            transfer.start(mode).assumeIsolated().whenComplete { done(try? $0.get()) }
+            return try await transfer.run(mode)
         }
     }
 
@@ -56,21 +56,17 @@ struct BucketTransferTests {
     }
 
     private func unfinished(_ cluster: TestCluster) async -> [TransferJournal.Entry]? {
-        await cluster.run { loop, done in
-            TransferJournal(loop).unfinished().assumeIsolated().whenComplete { done(try? $0.get()) }
-        }
+        try? await cluster.run { try await TransferJournal($0).unfinished() }
     }
 
     /// Sets an item of an account, or of its bucket `c`.
     private func set(_ item: ObjectHead.Header, of account: String, inBucket: Bool, _ cluster: TestCluster) async {
-        let written: TestCluster.Written = await cluster.run { loop, done in
+        let written = await cluster.write { loop in
             let table =
                 inBucket
                 ? TableTarget(cluster: loop.cluster, account: bytes(account), container: bytes("c"))
                 : TableTarget(cluster: loop.cluster, account: bytes(account))
-            TableChanges.update(loop, table, creates: true, policy: UpdateTable.anyPolicy, metadata: [item]) {
-                done(TestCluster.written($0))
-            }
+            return TestCluster.written(try await loop.replicas.update(table, creates: true, metadata: [item]))
         }
         #expect(written.isStored)
     }
@@ -84,16 +80,12 @@ struct BucketTransferTests {
             """
         let logging = LoggingConfiguration(bucket: bytes("c"), account: bytes("a"), prefix: [])
         for (name, item, value) in [("d", S3Item.replication, bytes(rules)), ("e", S3Item.logging, logging.stored)] {
-            let outcome: TestCluster.Written = await cluster.run { loop, done in
+            let outcome = await cluster.write { loop in
                 let table = cluster.container(name)
-                TableRead.run(loop, table) { found in
-                    guard let state = try? found.get() else { return done(.missing) }
-                    ContainerChanges.put(
-                        loop, table, policy: 0, metadata: [.init(name: item, value: value)], state: state
-                    ) {
-                        done(TestCluster.written($0))
-                    }
-                }
+                let state = try await loop.replicas.read(table)
+                return TestCluster.written(
+                    try await ContainerChanges(loop, table).put(
+                        policy: 0, metadata: [.init(name: item, value: value)], state: state))
             }
             #expect(outcome.isStored)
         }
@@ -116,15 +108,12 @@ struct BucketTransferTests {
     @Test func aWriteThatWasAdmittedEarlierIsRefused() async throws {
         let cluster = try await TestCluster()
         await fill(cluster, "X-Container-Meta-Color", "red")
-        let facts: ContainerFacts? = await cluster.run { loop, done in
-            TableRead.run(loop, cluster.container()) { outcome in
-                done((try? outcome.get())?.head.map { ContainerFacts(of: cluster.container().hash, head: $0) })
-            }
-        }
+        let head = try await cluster.run { try await $0.replicas.read(cluster.container()).head }
+        let facts = ContainerFacts(of: cluster.container().hash, head: try #require(head))
         func isRefused() async -> Bool? {
-            await cluster.run { loop, done in
-                guard let admission = BucketAdmission(loop, facts, bytes("o")) else { return done(nil) }
-                admission.beforeWrite { done($0 != nil) }
+            await cluster.run { loop -> Bool? in
+                guard facts.needsCheck(on: loop) else { return nil }
+                return (try? await facts.checkBeforeWrite(to: bytes("o"), on: loop)) == nil
             }
         }
         #expect(await isRefused() == false)

@@ -11,28 +11,20 @@ import Testing
     private static let acl = Array("X-Container-Read".utf8)
 
     private func state(_ cluster: TestCluster) async -> TableState? {
-        await cluster.run { loop, done in
-            TableRead.run(loop, cluster.container()) { outcome in
-                if case .state(let state) = outcome { done(state) } else { done(nil) }
-            }
-        }
+        try? await cluster.run { loop in try await loop.replicas.read(cluster.container()) }
     }
 
     private func put(_ cluster: TestCluster, _ metadata: [ObjectHead.Header] = []) async throws {
         let state = try #require(await state(cluster))
-        let written = await cluster.run { loop, done in
-            ContainerChanges.put(loop, cluster.container(), policy: 0, metadata: metadata, state: state) {
-                done(TestCluster.written($0))
-            }
+        let change = try await cluster.run { loop in
+            try await ContainerChanges(loop, cluster.container()).put(policy: 0, metadata: metadata, state: state)
         }
-        #expect(written.isStored)
+        #expect(change.timestamp != nil)
     }
 
     private func delete(_ cluster: TestCluster) async throws {
-        let written = await cluster.run { loop, done in
-            ContainerChanges.remove(loop, cluster.container()) { done(TestCluster.written($0)) }
-        }
-        #expect(written.isStored)
+        let change = try await cluster.run { loop in try await ContainerChanges(loop, cluster.container()).remove() }
+        #expect(change.timestamp != nil)
     }
 
     /// A replica that was away through the end of a container still has its access list, which nobody has given the new one.
@@ -55,12 +47,10 @@ import Testing
     private func post(_ cluster: TestCluster, _ items: [String: String]) async throws {
         let state = try #require(await state(cluster))
         let metadata = items.map { ObjectHead.Header(name: Array("X-Container-Meta-\($0)".utf8), value: Array($1.utf8)) }
-        let written = await cluster.run { loop, done in
-            ContainerChanges.post(loop, cluster.container(), metadata: metadata, state: state) {
-                done(TestCluster.written($0))
-            }
+        let change = try await cluster.run { loop in
+            try await ContainerChanges(loop, cluster.container()).post(metadata: metadata, state: state)
         }
-        #expect(written.isStored)
+        #expect(change.timestamp != nil)
     }
 
     @Test(arguments: 0..<3) func removedMetadataOutlastsAnyNumberOfRemovals(away: Int) async throws {
@@ -82,13 +72,11 @@ import Testing
             #expect(Set(head.items.map(\.name)) == Set(["Kept", "Missed"].map { Array("X-Container-Meta-\($0)".utf8) }))
         }
         // It could otherwise be taken for an item that has been removed.
-        let late = await cluster.run { loop, done in
-            TableChanges.update(
-                loop, cluster.container(), creates: false, policy: UpdateTable.anyPolicy,
-                metadata: [ObjectHead.Header(name: Array("X-Container-Meta-Late".utf8), value: [1])], at: Timestamp(ticks: 1)
-            ) { outcome, _ in done(TestCluster.written(outcome)) }
+        let item = ObjectHead.Header(name: Array("X-Container-Meta-Late".utf8), value: [1])
+        let late = try? await cluster.run { loop in
+            try await loop.replicas.update(cluster.container(), metadata: [item], at: Timestamp(ticks: 1))
         }
-        #expect(!late.isStored)
+        #expect(late?.timestamp == nil)
         try await cluster.stop()
     }
 
@@ -130,10 +118,10 @@ import Testing
             try await send(.deleteTable(deletion), to: device)
         }
         cluster.nodes[0].fault = .refuses(.unreachable)
-        let second = await cluster.run { loop, done in
-            TableChanges.delete(loop, target, head: head) { done(TestCluster.written($0)) }
+        let error = await #expect(throws: OperationError.self) {
+            try await cluster.run { loop in try await loop.replicas.delete(target, head: head) }
         }
-        #expect(second.isUnavailable)
+        #expect(error?.failure != nil)
         try await send(row(deleted: true, on: 2), to: 2)
         cluster.heal()
         #expect(await cluster.isThere() == false)
@@ -171,12 +159,8 @@ import Testing
                 return .deleteTable(DeleteTable(table: update.table, timestamp: update.timestamp))
             }
         }
-        let changed = await cluster.run { loop, done in
-            TableChanges.update(
-                loop, cluster.container(), creates: false, policy: UpdateTable.anyPolicy, metadata: []
-            ) { done(TestCluster.written($0)) }
-        }
-        #expect(changed == .missing)
+        let change = try await cluster.run { loop in try await loop.replicas.update(cluster.container(), metadata: []) }
+        #expect(change == .missing)
         try await cluster.stop()
     }
 }

@@ -40,8 +40,7 @@ struct LostListingTests {
     }
 
     private func merge(_ states: [ShardState], in cluster: TestCluster) async throws {
-        try await cluster.run { loop, done in ShardDirectory(loop, cluster.container()).merge(states, then: done) }
-            .get()
+        try await cluster.run { loop in try await loop.replicas.shards.merge(states, of: cluster.container()) }
     }
 
     private func shard(_ table: UInt64, stage: ShardState.Stage = .open) -> ShardState {
@@ -57,15 +56,13 @@ struct LostListingTests {
     }
 
     private func listInAccount(_ cluster: TestCluster, objects: Int64, deleted: Bool = false) async {
-        let outcome = await cluster.run { loop, done in
+        let change = try? await cluster.run { loop in
             let row = TableRow(
                 name: Array("c".utf8), timestamp: loop.timestamps.next(), deleted: deleted, policy: 0, bytes: objects,
                 count: objects, value: ContainerRowValue(put: Timestamp(ticks: 1)).encoded())
-            TableChanges.list(loop, row, in: TableTarget(cluster: loop.cluster, account: Array("a".utf8))) {
-                done(TestCluster.written($0))
-            }
+            return try await loop.replicas.putRow(row, in: TableTarget(cluster: loop.cluster, account: Array("a".utf8)))
         }
-        #expect(outcome.isStored)
+        #expect(change?.timestamp != nil)
     }
 
     private func makeCluster(_ damage: Damage) async throws -> TestCluster {
@@ -112,12 +109,8 @@ struct LostListingTests {
         for device in 0..<3 { try cluster.store([1], as: place, at: time, on: device) }
         #expect(await cluster.create().isStored)
         try await repairAll(cluster)
-        let keepsVersions: Bool = await cluster.run { loop, done in
-            TableRead.run(loop, cluster.container()) { outcome in
-                if case .state(let state) = outcome { done(state.head.map { Versioning($0) } == .kept) }
-            }
-        }
-        #expect(keepsVersions == hasVersion)
+        let head = try await cluster.run { loop in try await loop.replicas.read(cluster.container()).head }
+        #expect((head.map(Versioning.init) == .kept) == hasVersion)
         try await cluster.stop()
     }
 
@@ -129,10 +122,8 @@ struct LostListingTests {
         let row = TableRow(
             name: Array("lost".utf8), timestamp: Timestamp(ticks: 1), deleted: false, policy: 0, bytes: 1, count: 1,
             value: ObjectRowValue(etag: BodyDigest.md5([1]), contentType: []).encoded())
-        let listed = await cluster.run { loop, done in
-            TableChanges.list(loop, row, in: cluster.container()) { done(TestCluster.written($0)) }
-        }
-        #expect(listed.isStored)
+        let change = try await cluster.run { loop in try await loop.replicas.putRow(row, in: cluster.container()) }
+        #expect(change.timestamp != nil)
         for expected in [["lost"], []] {
             var keys: [String] = []
             try await repair(of: cluster).findLosses(
@@ -173,23 +164,18 @@ struct LostListingTests {
     @Test("a bucket that only its objects remember is found, and keeps its versions and locks")
     func lostWithItsAccount() async throws {
         let cluster = try await TestCluster()
-        let isStored = await cluster.run { loop, done in
+        try await cluster.run { loop in
             let version = cluster.target("o").version(VersionID(loop.timestamps.next()))
             let hold = MetadataItem(name: S3Item.legalHold, value: Array("ON".utf8))
-            EmptyObject.write(loop, version, ObjectMetadata(contentType: [], items: [hold])) { done($0 == nil) }
+            _ = try await loop.records.putEmpty(at: version, ObjectMetadata(contentType: [], items: [hold]))
         }
-        #expect(isStored)
         #expect(try await losses(of: cluster) == [.table])
         try await repairAll(cluster)
-        let head = await cluster.run { loop, done in
-            TableRead.run(loop, cluster.container()) { outcome in
-                if case .state(let state) = outcome { done(state.head) } else { done(nil) }
-            }
-        }
+        let head = try await cluster.run { loop in try await loop.replicas.read(cluster.container()).head }
         #expect(head.map(Versioning.init) == .kept)
         #expect(head?.lock != nil)
-        let row = await cluster.run { loop, done in LostListing.accountRow(loop, of: cluster.container(), then: done) }
-        #expect(try row.get()?.deleted == false)
+        let row = try await cluster.run { loop in try await loop.replicas.accountRow(of: cluster.container()) }
+        #expect(row?.deleted == false)
         try await cluster.stop()
     }
 

@@ -117,7 +117,7 @@ import Throttling
         func read(_ path: String) throws -> String {
             try String(contentsOf: root.appending(path: path), encoding: .utf8)
         }
-        let folder = "Sources/Proxy/ContainerWorkers/"
+        let folder = "Sources/Proxy/Workers/"
         var found: Set<String> = []
         for path in try FileManager.default.subpathsOfDirectory(atPath: root.appending(path: folder).path)
         where path.hasSuffix(".swift") {

@@ -123,12 +123,7 @@ final class TestProxy: Sendable {
     func onLoop<Value: Sendable>(
         _ work: @escaping @Sendable (ProxyLoop) async throws -> Value
     ) async throws -> Value {
-        let result: Result<Value, any Error> = await cluster.run { loop, done in
-            loop.executor.spawn {
-                do { done(.success(try await work(loop))) } catch { done(.failure(error)) }
-            }
-        }
-        return try result.get()
+        try await cluster.run(work)
     }
 
     /// Replaces the operator's settings.
@@ -144,13 +139,9 @@ final class TestProxy: Sendable {
         defer { gateway.facts.removeAll() }
         return try await onLoop { loop in
             let table = TableTarget(cluster: loop.cluster, account: Self.account, container: bucket.bytes)
-            let old = try await loop.read(table).head?.metadata ?? []
+            let old = try await loop.replicas.read(table).head?.metadata ?? []
             let metadata = items.map { ObjectHead.Header(name: $0.key, value: $0.value.bytes) }
-            let outcome = await loop.executor.wait {
-                TableChanges.update(
-                    loop, table, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata, completion: $0)
-            }
-            try #require(TestCluster.written(outcome).isStored)
+            try #require(try await loop.replicas.update(table, metadata: metadata).timestamp != nil)
             return Dictionary(
                 uniqueKeysWithValues: items.keys.map { name in (name, old.first { $0.name == name }?.value.text ?? "") }
             )
@@ -164,12 +155,13 @@ final class TestProxy: Sendable {
                 ["\(name) exists: \(state.isLive)"]
                     + (state.head?.metadata ?? []).map { "\(name) \($0.name.text) \($0.timestamp.rawValue)" }
             }
-            var lines = describe(try await loop.read(TableTarget(cluster: loop.cluster, account: Self.account)), "/")
+            let account = TableTarget(cluster: loop.cluster, account: Self.account)
+            var lines = describe(try await loop.replicas.read(account), "/")
             for (bucket, prefix) in [("main", []), ("main", [0]), ("other", []), ("fresh", [])] as [(String, [UInt8])] {
                 let page = try await Self.list(bucket, prefix, loop)
                 lines += describe(page.state, bucket)
                 for case .row(let row) in try page.entries() {
-                    let reply = try await loop.find(Self.target(row.name, in: bucket, loop))?.reply
+                    let reply = try await loop.records.find(Self.target(row.name, in: bucket, loop))?.reply
                     let digest = reply.map { BodyDigest.md5(Array($0.head.readableBytesView)) } ?? []
                     lines.append("\(bucket)/\(row.name.text) \(row.timestamp.rawValue) \(ByteText.hex(digest).text)")
                 }
@@ -186,7 +178,7 @@ final class TestProxy: Sendable {
                 // The record of a completion has no bytes of the object.
                 for case .row(let row) in try await Self.list("main", prefix, loop).entries()
                 where !row.name.starts(with: UploadName.completed) {
-                    let object = try await loop.find(Self.target(row.name, in: "main", loop))?.head
+                    let object = try await loop.records.find(Self.target(row.name, in: "main", loop))?.head
                     found[row.name.text] = object.map { $0.bodyLock != nil }
                 }
             }
@@ -199,8 +191,7 @@ final class TestProxy: Sendable {
     {
         let table = TableTarget(cluster: loop.cluster, account: account, container: bucket.bytes)
         let query = ListTable(table: table.address(0), limit: 100, prefix: prefix)
-        return try ListingPage(
-            await loop.executor.wait { TableListing.run(loop, table, query, acceptsMinority: nil, completion: $0) })
+        return try await loop.replicas.list(table, query)
     }
 
     private static func target(_ key: [UInt8], in bucket: String, _ loop: ProxyLoop) -> ObjectTarget {

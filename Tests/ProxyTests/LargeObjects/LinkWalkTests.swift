@@ -8,15 +8,15 @@ import Testing
 @Suite struct LinkWalkTests {
     private static let empty = SwiftSymlinks.emptyETag
 
-    private func object(_ name: String, link: StoredType.Link? = nil) -> ObjectHead {
+    private func object(_ name: String, link: ObjectKind.Link? = nil) -> ObjectHead {
         ObjectHead(
             account: [97], container: [99], object: Array(name.utf8), size: 0,
             etag: BodyDigest.md5(link == nil ? Array(name.utf8) : []),
             contentType: StoredType(visible: [120], link: link).bytes)
     }
 
-    private func link(to name: String, etag: [UInt8]? = nil) -> StoredType.Link {
-        StoredType.Link(path: Array("c/\(name)".utf8), etag: etag)
+    private func link(to name: String, etag: [UInt8]? = nil) -> ObjectKind.Link {
+        ObjectKind.Link(path: Array("c/\(name)".utf8), etag: etag)
     }
 
     private func name(_ object: String, account: String = "a") -> ObjectName {
@@ -26,8 +26,7 @@ import Testing
     @Test func leadsToTheObject() throws {
         var walk = LinkWalk()
         #expect(try walk.next(after: object("1", link: link(to: "2%20x"))) == name("2 x"))
-        var other = link(to: "3")
-        other.account = Array("b%2F".utf8)
+        let other = ObjectKind.Link(path: Array("c/3".utf8), account: Array("b%2F".utf8))
         #expect(try walk.next(after: object("2 x", link: other)) == name("3", account: "b/"))
         #expect(walk.location == Array("/v1/b%2F/c/3".utf8))
         #expect(try walk.next(after: object("3")) == nil)

@@ -11,7 +11,7 @@ import Testing
 @Suite struct SegmentRetentionTests {
     private static let twoDays = 2 * 86_400
 
-    private static func manifest(_ names: [[UInt8]]) throws -> (text: [UInt8], whole: StoredType.Whole) {
+    private static func manifest(_ names: [[UInt8]]) throws -> (text: [UInt8], whole: ObjectKind.Manifest) {
         let etag = ByteText.hex(BodyDigest.md5([1]))
         let segments = names.map { SegmentObject(container: Array("c".utf8), object: $0, etag: etag, size: 1) }
         return try #require(StaticManifest.encode(segments.map { StaticManifest.Entry(Segment(.object($0))) }))
@@ -26,21 +26,14 @@ import Testing
         ]
         #expect(await cluster.create(metadata: settings).isStored)
         let (text, whole) = try Self.manifest(segments.map { Array($0.utf8) })
-        await cluster.run { (loop, done: @escaping (()) -> Void) in
+        try await cluster.run { loop in
             let metadata = ObjectMetadata(
-                contentType: StoredType(visible: Array("a/b".utf8)[...], whole: whole).bytes,
+                contentType: StoredType(visible: Array("a/b".utf8)[...], manifest: whole).bytes,
                 items: [
                     MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)),
                     MetadataItem(name: S3Item.legalHold, value: Array("ON".utf8)),
                 ])
-            let keeper = TestCluster.Keeper<ObjectUpload>()
-            let upload = ObjectUpload.make(loop, cluster.target("big"), metadata, expectedLength: -1) { _, _ in
-                keeper.value = nil
-                done(())
-            }
-            keeper.value = upload
-            upload.write(ByteBuffer(bytes: text))
-            upload.finish()
+            _ = try await ObjectWrite.put(loop, ByteBuffer(bytes: text), WritePlan(cluster.target("big")), metadata)
         }
         return cluster
     }

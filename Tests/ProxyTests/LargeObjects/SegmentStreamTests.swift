@@ -56,9 +56,7 @@ import Testing
             }
             let stream = SegmentStream(
                 loop, StaticSegments(manifest), range: range, of: Array("a".utf8),
-                find: { name, then in
-                    then(.success(cluster.target(String(decoding: name.object, as: UTF8.self))))
-                },
+                locator: ObjectLocator { WritePlan(cluster.target(String(decoding: $0.object, as: UTF8.self))) },
                 onChunk: { chunk in
                     bytes += chunk.readableBytesView
                     guard stops else { return }
@@ -82,7 +80,7 @@ import Testing
                     StaticManifest.Entry(segment(1)), StaticManifest.Entry(segment(5, range: 10..<60_000)),
                     StaticManifest.Entry(segment(3)),
                 ]))
-            #expect(await cluster.put("inner", inner, type: StoredType(visible: [120], whole: whole).bytes).isStored)
+            #expect(await cluster.put("inner", inner, type: StoredType(visible: [120], manifest: whole).bytes).isStored)
             let nested = SegmentObject(
                 container: [99], object: Array("inner".utf8), etag: whole.etag, size: whole.size, range: 2..<50_000,
                 isManifest: true)
@@ -128,13 +126,14 @@ import Testing
                 var count = 0
                 keeper.value = SegmentStream(
                     loop, StaticSegments(text), range: 0..<Int64.max, of: Array("a".utf8),
-                    find: { name, then in
+                    locator: ObjectLocator { name async throws(OperationError) in
                         guard count > 0 else {
-                            return then(.success(cluster.target(String(decoding: name.object, as: UTF8.self))))
+                            return WritePlan(cluster.target(String(decoding: name.object, as: UTF8.self)))
                         }
                         keeper.value?.cancel()
                         keeper.value = nil
                         done(count)
+                        throw .disconnected
                     }, onChunk: { count += $0.readableBytes }, onEnd: { _ in done(-1) })
                 keeper.value?.resume()
             }
@@ -142,14 +141,53 @@ import Testing
         }
     }
 
+    /// Each segment that is sent makes room for another, also while the next page of a listing is under way.
+    @Test func aSourceIsLoadedOnceAtATime() async throws {
+        final class Paged: SegmentSource {
+            let loop: ProxyLoop
+            var page: ArraySlice<UInt8> = [1, 2, 3]
+            var hasLastPage = false
+            var loads = 0
+
+            init(_ loop: ProxyLoop) { self.loop = loop }
+
+            func next() -> SegmentStep {
+                page.popFirst().map { .segment(Segment(.bytes([$0]))) } ?? (hasLastPage ? .end : .wait)
+            }
+
+            func load() async {
+                loads += 1
+                await loop.sleep(.milliseconds(1))
+                (page, hasLastPage) = ([4], true)
+            }
+        }
+        let cluster = try await TestCluster()
+        let (bytes, loads): ([UInt8], Int) = await cluster.run { loop, done in
+            let (keeper, source) = (TestCluster.Keeper<SegmentStream>(), Paged(loop))
+            var bytes: [UInt8] = []
+            keeper.value = SegmentStream(
+                loop, source, range: 0..<Int64.max, of: [],
+                locator: ObjectLocator { _ async throws(OperationError) in throw OperationError(.notFound) },
+                onChunk: { bytes += $0.readableBytesView },
+                onEnd: { _ in
+                    keeper.value = nil
+                    done((bytes, source.loads))
+                })
+            keeper.value?.resume()
+        }
+        #expect(bytes == [1, 2, 3, 4])
+        #expect(loads == 1)
+        try await cluster.stop()
+    }
+
     /// A manifest that names itself through others would never end.
     @Test func manifestsInManifestsHaveAnEnd() async throws {
         try await withSegments { cluster in
-            let whole = StoredType.Whole(size: 1, etag: Array("x".utf8))
+            let whole = ObjectKind.Manifest(size: 1, etag: Array("x".utf8))
             let own = SegmentObject(
                 container: [99], object: Array("loop".utf8), etag: whole.etag, size: 1, isManifest: true)
             let text = manifest([Segment(.object(own))])
-            #expect(await cluster.put("loop", text, type: StoredType(visible: [120], whole: whole).bytes).isStored)
+            #expect(await cluster.put("loop", text, type: StoredType(visible: [120], manifest: whole).bytes).isStored)
             #expect(await read(cluster, text, 0..<1) == Read(isThere: false))
         }
     }

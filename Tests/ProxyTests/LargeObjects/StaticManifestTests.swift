@@ -34,8 +34,8 @@ import Testing
     }
 
     @Test func nothingIsLargerThanAnythingMayBe() {
-        let half = StaticManifest.Entry(Self.object("1", size: StoredType.Whole.largest / 2))
-        #expect(StaticManifest.encode([half, half])?.whole.size == StoredType.Whole.largest / 2 * 2)
+        let half = StaticManifest.Entry(Self.object("1", size: ObjectKind.Manifest.maxSize / 2))
+        #expect(StaticManifest.encode([half, half])?.whole.size == ObjectKind.Manifest.maxSize / 2 * 2)
         #expect(StaticManifest.encode([half, half, half]) == nil)
         #expect(StaticManifest.encode([StaticManifest.Entry](repeating: half, count: 1000)) == nil)
     }

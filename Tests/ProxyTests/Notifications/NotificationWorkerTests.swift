@@ -16,7 +16,7 @@ import Testing
         let cluster = try await TestCluster(formats: .current)
         let hook = try await Hook(status: status, on: cluster.eventLoop)
         #expect(await cluster.create().isStored)
-        await cluster.addEvents(for: "hook")
+        try await cluster.addEvents(for: "hook")
         try await cluster.notify(after: Self.month, hook.settings)
         #expect(await cluster.waitingEvents() == 1)
         hook.status.store(200, ordering: .relaxed)
@@ -30,7 +30,7 @@ import Testing
         let cluster = try await TestCluster(formats: .current)
         let hook = try await Hook(status: 400, on: cluster.eventLoop)
         #expect(await cluster.create().isStored)
-        await cluster.addEvents(for: "hook", count: 260)
+        try await cluster.addEvents(for: "hook", count: 260)
         try await cluster.notify(after: Self.month, hook.settings, passes: 2)
         #expect(hook.requests == 260 + 256)
         try await cluster.stop()
@@ -39,7 +39,7 @@ import Testing
     @Test func theEventsOfARemovedTargetAreDroppedAfterThreeDays() async throws {
         let cluster = try await TestCluster(formats: .current)
         #expect(await cluster.create().isStored)
-        await cluster.addEvents(for: "gone")
+        try await cluster.addEvents(for: "gone")
         let settings = try ProxySettings([:], proxies: 1)
         try await cluster.notify(after: 2 * 86_400, settings)
         #expect(await cluster.waitingEvents() == 1)
@@ -52,7 +52,7 @@ import Testing
     @Test func aProcessWithoutSettingsKeepsEvents() async throws {
         let cluster = try await TestCluster(formats: .current)
         #expect(await cluster.create().isStored)
-        await cluster.addEvents(for: "hook")
+        try await cluster.addEvents(for: "hook")
         #expect(try await cluster.notify(after: Self.month, nil).contains("events wait for hook"))
         #expect(await cluster.waitingEvents() == 1)
         try await cluster.stop()
@@ -80,12 +80,12 @@ import Testing
             let object = ObjectTarget(
                 cluster: cluster.cluster, policy: 0, account: TestProxy.account, container: "main".bytes, object: [1])
             let order = #"{"key": "key", "version": "", "bucket": "other"}"#
-            await cluster.addEvents(for: ReplicaCopy.target.text, record: order, beside: object)
+            try await cluster.addEvents(for: ReplicaOrder.target.text, record: order, beside: object)
             if destination == .createdLater { try await create("other") }
 
             let table = TableTarget(cluster: cluster.cluster, account: TestProxy.account, container: "main".bytes)
             #expect(try await cluster.notify(after: 60, nil, in: table) == "")
-            #expect(try await !proxy.contents().contains { $0.contains(ReplicaCopy.target.text) })
+            #expect(try await !proxy.contents().contains { $0.contains(ReplicaOrder.target.text) })
             #expect(try await send("GET /other/key").status == (destination == .original ? 200 : 404))
         }
     }
@@ -98,7 +98,7 @@ import Testing
             """
         #expect(await cluster.create(metadata: [.init(name: S3Item.replication, value: rules.bytes)]).isStored)
         let order = #"{"key": "o", "version": "", "bucket": "missing"}"#
-        await cluster.addEvents(for: ReplicaCopy.target.text, record: order)
+        try await cluster.addEvents(for: ReplicaOrder.target.text, record: order)
         let error = try await cluster.notify(after: Self.month, nil)
         #expect(error.contains("the other bucket is not there"))
         #expect(await cluster.waitingEvents() == 1)
@@ -112,7 +112,7 @@ import Testing
             #expect(try await proxy.send(Door.s3("PUT /main").request(by: .owner)).status == 200)
             let object = ObjectTarget(
                 cluster: cluster.cluster, policy: 0, account: TestProxy.account, container: "main".bytes, object: [1])
-            await cluster.addEvents(for: "hook", count: 3, beside: object)
+            try await cluster.addEvents(for: "hook", count: 3, beside: object)
             #expect(try await proxy.send(Door.s3("DELETE /main").request(by: .owner)).status == 204)
             try await cluster.notify(after: 60, hook.settings, passes: 2, in: cluster.ownEvents)
             #expect(hook.requests == 3)
@@ -124,14 +124,13 @@ import Testing
         let cluster = try await TestCluster(formats: .current)
         let hook = try await Hook(status: 200, on: cluster.eventLoop)
         try await cluster.fill(["c"], ["o"])
-        await cluster.addEvents(for: "hook", count: 3)
+        try await cluster.addEvents(for: "hook", count: 3)
         if isPurged {
-            let failure: (any Error)? = await cluster.run { loop, done in
+            try await cluster.run { loop in
                 let purge = AccountPurge(loop, account: "a".bytes)
-                purge.row(of: "c".bytes).unwrap(orError: StorageFailure(.io)).assumeIsolated()
-                    .flatMap { purge.empty($0, after: []) }.map { _ in nil }.recover { $0 }.whenSuccess(done)
+                let row = try await purge.row(of: "c".bytes)
+                _ = try await purge.empty(#require(row), after: [])
             }
-            #expect(failure == nil)
         } else {
             #expect(await cluster.deleteAccount())
             _ = try await cluster.reapToTheEnd()
@@ -147,11 +146,11 @@ import Testing
         let cluster = try await TestCluster(formats: .current)
         let hook = try await Hook(status: 200, on: cluster.eventLoop)
         #expect(await cluster.create().isStored)
-        await cluster.addEvents(for: "hook")
-        let isLossless: Bool? = await cluster.run { loop, done in
+        try await cluster.addEvents(for: "hook")
+        let isLossless = try await cluster.run { loop in
             let transfer = BucketTransfer(loop, bucket: "c".bytes, from: "a".bytes, to: "b".bytes)
             transfer.cacheTime = .milliseconds(1)
-            transfer.start(.run).assumeIsolated().whenComplete { done(try? $0.get().losses.isEmpty) }
+            return try await transfer.run(.run).losses.isEmpty
         }
         #expect(isLossless == true)
         try await cluster.notify(after: 60, hook.settings, in: cluster.ownEvents)
@@ -168,13 +167,12 @@ extension TestCluster {
     /// Stores events that no proxy tries to deliver.
     fileprivate func addEvents(
         for name: String, count: Int = 1, record: String = "{}", beside object: ObjectTarget? = nil
-    ) async {
+    ) async throws {
         for _ in 0..<count {
-            let failure: StorageFailure? = await run { loop, done in
-                WaitingEvent(target: name.bytes, time: loop.timestamps.next(), record: record.bytes)
-                    .write(loop, beside: object ?? self.target("o"), then: done)
+            try await run { loop in
+                let event = WaitingEvent(target: name.bytes, time: loop.timestamps.next(), record: record.bytes)
+                try await EventQueue(loop, beside: object ?? self.target("o")).add(event)
             }
-            #expect(failure == nil)
         }
     }
 

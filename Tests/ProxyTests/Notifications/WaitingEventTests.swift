@@ -35,22 +35,19 @@ import Testing
         }
         #expect(events(.put).first?.record.text.contains("2026-05-28T20:26:37.123Z") == true)
         #expect(events(.deletion).isEmpty)
-        let isWritten = await cluster.run { loop, then in
-            event.write(loop, beside: cluster.target("o")) { then($0 == nil) }
-        }
-        #expect(isWritten)
-        let names = await cluster.run { loop, then in
+        try await cluster.run { loop in try await EventQueue(loop, beside: cluster.target("o")).add(event) }
+        let names = try await cluster.run { loop in
             let table = cluster.container()
             let query = ListTable(table: table.address(0), limit: 10, marker: [], prefix: WaitingEvent.names)
-            TablePage.read(loop, table, query) { then((try? $0.get().rows.map(\.name)) ?? []) }
+            return try await loop.replicas.page(table, query).rows.map(\.name)
         }
         let name = try #require(names.first)
         let decoded = try #require(WaitingEvent.decode(name))
         #expect(names.count == 1 && decoded.target == Array("hook".utf8) && decoded.time == Timestamp(ticks: 7))
         #expect(name.lexicographicallyPrecedes(WaitingEvent.end(of: decoded.target)))
         #expect(WaitingEvent.decode(WaitingEvent.end(of: decoded.target)) == nil)
-        let found = await cluster.run { loop, then in
-            WaitingEvent.read(loop, cluster.target("o").beside(name)) { then((try? $0.get()) ?? []) }
+        let found = try await cluster.run { loop in
+            try await EventQueue(loop, beside: cluster.target("o")).record(named: name)
         }
         #expect(found == event.record)
         try await cluster.stop()

@@ -48,14 +48,10 @@ import Testing
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)
         for node in cluster.nodes { node.fault = .drops(Self.persists) }
-        let isHeld: Bool = await cluster.run { loop, done in
-            var target = cluster.target("o")
-            if hasEvents { target.events = EventSource(nil, .own(isLifecycle: false)) }
-            ReservedObject.reserve(loop, target) { result in
-                let reserved = try? result.get()
-                reserved?.release()
-                done(reserved != nil)
-            }
+        let isHeld: Bool = await cluster.run { loop in
+            let events = hasEvents ? EventSource(nil, .own(isLifecycle: false)) : nil
+            let plan = WritePlan(cluster.target("o")).announcing(to: events, by: nil)
+            return (try? await loop.records.reserve(plan.key)) != nil
         }
         #expect(isHeld == !hasEvents)
         try await cluster.stop()

@@ -14,29 +14,23 @@ import Testing
 
         init() async throws {
             cluster = try await TestCluster()
-            let objects: NIOLoopBound<OwnObjects> = await cluster.run { loop, then in
-                then(NIOLoopBound(OwnObjects(loop, container: "disks", policy: 0), eventLoop: loop.eventLoop))
+            let objects: NIOLoopBound<OwnObjects> = await cluster.run { loop in
+                NIOLoopBound(OwnObjects(loop, container: "disks", policy: 0), eventLoop: loop.eventLoop)
             }
-            let isStored: Bool = await cluster.run { _, then in
-                objects.value.put("batch", [ByteBuffer(string: "0123456789")], replacing: nil) {
-                    then((try? $0.get()) == true)
-                }
+            let isStored: Bool = try await cluster.run { _ in
+                try await objects.value.put("batch", [ByteBuffer(string: "0123456789")], replacing: nil)
             }
             try #require(isStored)
             // The third replica has it too after this.
             _ = await cluster.commits {}
-            primaries = await cluster.run { _, then in
-                objects.value.find("batch") { then((try? $0.get())?.primaries.map { Int($0) } ?? []) }
-            }
+            primaries = try await cluster.run { _ in try await objects.value.find("batch").primaries.map { Int($0) } }
             self.objects = objects
         }
 
         func read() async -> String? {
-            await cluster.run { [objects] _, then in
-                objects.value.getImmutable("batch", range: 2..<5) { result in
-                    then((try? result.get()).map { String(buffer: $0) })
-                }
-            }
+            let objects = objects
+            let bytes = try? await cluster.run { _ in try await objects.value.getImmutable("batch", range: 2..<5) }
+            return bytes.map { String(buffer: $0) }
         }
     }
 

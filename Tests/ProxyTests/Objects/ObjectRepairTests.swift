@@ -17,10 +17,8 @@ import Testing
         for device in [target.primaries[0], try #require(target.row(1)).device] {
             cluster.nodes[Int(device)].fault = .refuses(.unreachable)
         }
-        let isMissing: Bool = await cluster.run { loop, done in
-            ObjectRepair.run(loop, cluster.target(name)) { if case .missing = $0 { done(true) } else { done(false) } }
-        }
-        #expect(isMissing)
+        let isFound: Bool = try await cluster.run { loop in try await loop.records.repair(cluster.target(name)) }
+        #expect(!isFound)
         try await cluster.stop()
     }
 }

@@ -26,7 +26,9 @@ import Testing
             var reservations: [ObjectReservation] = []
             var (ended, held) = (0, 0)
             reservations = (0..<Self.rivals).map { index in
-                ObjectReservation(loop, target: cluster.target("o")) { outcome in
+                ObjectReservation(
+                    loop, target: cluster.target("o"), after: nil, condition: { _ in true }, needsAllReplicas: false
+                ) { outcome in
                     if case .held = outcome { held += 1 }
                     loop.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(2)) {
                         reservations[index].release()
@@ -36,10 +38,7 @@ import Testing
                     }
                 }
             }
-            for reservation in reservations {
-                reservation.takesTurns = true
-                reservation.start()
-            }
+            for reservation in reservations { reservation.start() }
         }
         return haveAllHeld ? count.withLock { $0 } : nil
     }

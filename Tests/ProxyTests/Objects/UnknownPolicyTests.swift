@@ -27,9 +27,7 @@ struct UnknownPolicyTests {
     @Test(arguments: [UInt8(7), 0])
     func aMovedBodyThatIsNotThereIsNotServed(policy: UInt8) async throws {
         let cluster = try await TestCluster()
-        var type = StoredType(visible: [])
-        type.policy = policy
-        type.body = Self.upload
+        let type = StoredType(visible: []).with(policy: policy).with(body: Self.upload)
         let (target, time) = (cluster.target("o"), Timestamp(ticks: Clock.ticks(skew: 0)))
         let part = target.beside(UploadName.part(1, of: Self.upload, in: 0))
         let head = ObjectHead(target, etag: [], size: 100, metadata: ObjectMetadata(contentType: type.bytes))
@@ -45,41 +43,27 @@ struct UnknownPolicyTests {
     private static func run(
         _ operation: Operation, on part: ObjectTarget, _ loop: ProxyLoop, _ done: @escaping (Bool) -> Void
     ) {
-        var running: AnyObject?
-        func end(_ isUnavailable: Bool) {
-            loop.eventLoop.assumeIsolated().execute { if running != nil { running = nil } }
-            done(isUnavailable)
+        loop.spawn {
+            do {
+                try await perform(operation, on: part, loop.records)
+                done(false)
+            } catch {
+                done(OperationError(wrapping: error).failure != nil)
+            }
         }
-        func changed(_ outcome: ObjectChanges.Outcome) {
-            if case .unavailable = outcome { end(true) } else { end(false) }
-        }
+    }
+
+    private static func perform(_ operation: Operation, on part: ObjectTarget, _ records: Records) async throws {
         switch operation {
-        case .read, .head:
-            let read = ObjectRead(loop, target: part, wanted: operation == .read ? .body : .head) { outcome in
-                if case .unavailable = outcome { end(true) } else { end(false) }
-            }
-            running = read
-            read.start()
+        case .read, .head: _ = try await records.open(part, wantsBody: operation == .read)
         case .smallWrite, .streamedWrite, .conditionalWrite:
-            let length = operation == .streamedWrite ? 1 << 20 : 1
-            let upload = ObjectUpload(
-                loop, target: part, condition: operation == .conditionalWrite ? { $0 == nil } : nil,
-                expectedLength: Int64(length),
-                seal: { ObjectHead(part, etag: $0, size: $1, metadata: ObjectMetadata(contentType: [])) },
-                completion: { outcome in
-                    if case .unavailable = outcome { end(true) } else { end(false) }
-                })
-            running = upload
-            upload.write(ByteBuffer(repeating: 0, count: length))
-            upload.finish()
-        case .update: ObjectChanges.update(loop, part, change: { _ in nil }, completion: changed)
-        case .delete: ObjectChanges.delete(loop, part, completion: changed)
-        case .reserve:
-            let reservation = ObjectReservation(loop, target: part) { outcome in
-                if case .unavailable = outcome { end(true) } else { end(false) }
-            }
-            running = reservation
-            reservation.start()
+            let isAbsent: Precondition = { $0 == nil ? nil : .conditionFailed }
+            try await records.put(
+                ByteBuffer(repeating: 0, count: operation == .streamedWrite ? 1 << 20 : 1), at: part,
+                ObjectMetadata(contentType: []), if: operation == .conditionalWrite ? isAbsent : nil)
+        case .update: try await records.update(part) { _ in nil }
+        case .delete: try await records.delete(part)
+        case .reserve: _ = try await records.reserve(part)
         }
     }
 }

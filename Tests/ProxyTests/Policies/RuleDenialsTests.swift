@@ -110,7 +110,7 @@ import Testing
         let plain = ObjectHead(
             account: account, container: [], object: key, size: 0, etag: [], contentType: [])
         var marker = plain
-        marker.contentType = DeletionMark.contentType
+        marker.contentType = StoredType.deleteMarker
         #expect(denied(plain, by: policy("Deny", "Replicate*", toBob)) == "ReplicateObject")
         #expect(denied(plain, by: policy("Deny", "Delete*", toAll)) == nil)
         #expect(denied(marker, by: policy("Deny", "Delete*", toAll)) == "DeleteObject")

@@ -7,7 +7,7 @@ import Testing
 @Suite struct RuleWorkerTests {
     private static func head(_ loop: ProxyLoop) async throws -> TableHead {
         let table = TableTarget(cluster: loop.cluster, account: TestProxy.account, container: "main".bytes)
-        let head = try await loop.read(table).head
+        let head = try await loop.replicas.read(table).head
         return try #require(head)
     }
 
@@ -19,10 +19,9 @@ import Testing
     /// Whether the rule acts after a pass that has read `seen`. The test proxy has no users, so the author is deleted.
     private func acts(_ proxy: TestProxy, after seen: TableHead, hasDenials: Bool) async throws -> Bool {
         try await proxy.onLoop { loop in
-            let noted = RuleWorker.updateAuthors(.lifecycle, of: seen, loop) { _ in
+            await RuleWorker.updateAuthors(.lifecycle, of: seen, loop) { _ in
                 PolicySubject(hasUnreadablePolicy: hasDenials)
             }
-            let _: Bool = await loop.executor.wait { then in noted.assumeIsolated().whenComplete { _ in then(true) } }
             let denials = RuleDenials(.lifecycle, of: try await Self.head(loop), policy: nil, loop)
             return denials.denial(of: ["DeleteObject"], key: "key".bytes) == nil
         }

@@ -29,12 +29,12 @@ import Testing
         let cluster = try await TestCluster()
         try await cluster.fill(["c", "d"], ["held", "part"])
         func hold(_ status: String) async -> Bool {
-            await cluster.run { loop, done in
-                let change = { (reply: ObjectReply) in
-                    ObjectHead(live: reply, loop)?.with(S3Item.legalHold, Array(status.utf8))
-                }
-                ObjectChanges.update(loop, cluster.target("held"), change: change) { done(TestCluster.written($0).isStored) }
-            }
+            await cluster.write { loop in
+                TestCluster.written(
+                    try await loop.records.update(cluster.target("held")) {
+                        $0.head.with(S3Item.legalHold, Array(status.utf8))
+                    })
+            }.isStored
         }
         #expect(await hold("ON"))
         #expect(await cluster.deleteAccount())
@@ -227,40 +227,32 @@ extension TestCluster {
     private struct NotMade: Error {}
 
     fileprivate func makeAccount() async -> Written {
-        await run { loop, done in
-            TableChanges.update(
-                loop, self.account(), creates: true, policy: UpdateTable.anyPolicy, metadata: []
-            ) { done(Self.written($0)) }
-        }
+        await write { Self.written(try await $0.replicas.update(self.account(), creates: true, metadata: [])) }
     }
 
     fileprivate func listInAccount(_ container: String, at timestamp: Timestamp) async -> Bool {
-        await run { loop, done in
-            TableChanges.list(
-                loop, Array(container.utf8), policy: 0, in: self.account(), at: timestamp, deleted: false
-            ) { done(Self.written($0).isStored) }
-        }
+        await write { loop in
+            Self.written(
+                try await loop.replicas.putRow(
+                    of: Array(container.utf8), policy: 0, in: self.account(), at: timestamp, deleted: false))
+        }.isStored
     }
 
     func deleteAccount() async -> Bool {
-        await run { loop, done in TableChanges.delete(loop, self.account()) { done(Self.written($0).isStored) } }
+        await write { Self.written(try await $0.replicas.delete(self.account())) }.isStored
     }
 
     fileprivate func delete(_ table: TableTarget, at timestamp: Timestamp) async -> Written {
-        await run { loop, done in TableChanges.delete(loop, table, at: timestamp) { done(Self.written($0)) } }
+        await write { Self.written(try await $0.replicas.delete(table, at: timestamp)) }
     }
 
     fileprivate func delete(_ object: String, at timestamp: Timestamp) async -> Written {
-        await run { loop, done in
-            ObjectChanges.delete(loop, self.target(object), at: timestamp) { done(Self.written($0)) }
-        }
+        await write { Self.written(try await $0.records.delete(self.target(object), at: timestamp)) }
     }
 
     /// `nil` without a majority.
     fileprivate func state(of table: TableTarget) async -> TableState? {
-        await run { loop, done in
-            TableRead.run(loop, table) { if case .state(let state) = $0 { done(state) } else { done(nil) } }
-        }
+        try? await run { try await $0.replicas.read(table) }
     }
 
     /// A pass on the node of the account's primary at a place.

@@ -60,41 +60,26 @@ extension TestCluster {
 
     /// Leaves a note of segments in the container `c`.
     fileprivate func leave(_ names: [String]) async -> Bool {
-        await run { loop, done in
-            TableChanges.update(
-                loop, self.notesTable(), creates: true, policy: UpdateTable.anyPolicy, metadata: []
-            ) { _ in
-                let entries = names.map { name in
-                    let object = SegmentObject(
-                        container: [99], object: Array(name.utf8), etag: Array("0".utf8), size: 1, range: 0..<1)
-                    return StaticManifest.Entry(Segment(.object(object)))
-                }
-                let manifest = ByteBuffer(bytes: StaticManifest.encode(entries)?.text ?? [])
-                let target = ObjectTarget(
-                    cluster: self.cluster, policy: 0, account: LeftSegments.account,
-                    container: LeftSegments.container, object: [1])!
-                let keeper = Keeper<ObjectUpload>()
-                let upload = ObjectUpload(
-                    loop, target: target, expectedLength: -1,
-                    seal: { LeftSegments.head(target, etag: $0, size: $1, of: Array("a".utf8)) },
-                    completion: { outcome in
-                        loop.eventLoop.assumeIsolated().execute { keeper.value = nil }
-                        if case .stored = outcome { done(true) } else { done(false) }
-                    })
-                keeper.value = upload
-                upload.write(manifest)
-                upload.finish()
+        await write { loop in
+            try await loop.replicas.update(self.notesTable(), creates: true, metadata: [])
+            let entries = names.map { name in
+                let object = SegmentObject(
+                    container: [99], object: Array(name.utf8), etag: Array("0".utf8), size: 1, range: 0..<1)
+                return StaticManifest.Entry(Segment(.object(object)))
             }
-        }
+            let manifest = ByteBuffer(bytes: StaticManifest.encode(entries)?.text ?? [])
+            let target = ObjectTarget(
+                cluster: self.cluster, policy: 0, account: LeftSegments.account, container: LeftSegments.container,
+                object: [1])!
+            return .stored(try await loop.records.put(manifest, at: target, LeftSegments.metadata(of: Array("a".utf8))))
+        }.isStored
     }
 
     /// How many there are.
     fileprivate func notes() async -> Int? {
-        await run { loop, done in
+        try? await run { loop in
             let table = self.notesTable()
-            TableListing.run(loop, table, ListTable(table: table.address(0), limit: 10)) { outcome in
-                if case .page(_, let count, _) = outcome { done(count) } else { done(nil) }
-            }
+            return try await loop.replicas.list(table, ListTable(table: table.address(0), limit: 10)).count
         }
     }
 

@@ -23,13 +23,13 @@ import Testing
     }
 
     private func backlog(_ cluster: TestCluster) async throws -> [BacklogEntry] {
-        let page: Result<Proxy.TablePage, StorageFailure> = await cluster.run { loop, done in
+        let rows = try await cluster.run { loop in
             let table = cluster.container()
             let query = ListTable(
                 table: table.address(0), limit: 1000, prefix: BacklogEntry.prefix(of: Self.destination))
-            Proxy.TablePage.read(loop, table, query, completion: done)
+            return try await loop.replicas.page(table, query).rows
         }
-        return try page.get().rows.flatMap { BacklogEntry.all(in: $0, of: Self.destination) }
+        return rows.flatMap { BacklogEntry.all(in: $0, of: Self.destination) }
     }
 
     @Test func anyKeysAreReadBack() {
@@ -46,22 +46,20 @@ import Testing
         #expect(Self.group([escaped, escaped]).keys.count == 1)
     }
 
-    /// Queues the keys at the same moment, and yields how many of them were acknowledged.
+    /// Queues the keys at the same moment, and returns how many of them were acknowledged.
     private func queue(_ keys: [String], in cluster: TestCluster) async -> Int {
-        await cluster.run { loop, done in
+        await cluster.run { loop in
             let head = TableHead(account: "a".bytes, container: "c".bytes, policy: 0, created: .never, put: .never)
             let bucket = ContainerFacts(of: cluster.container().hash, head: head)
             let cache = ContainerFactsCache()
             cache.insert(bucket, generation: cache.generation, now: loop.eventLoop.now + .hours(1))
-            var outcomes: [StorageFailure?] = []
-            for key in keys {
-                var object = cluster.target(key)
-                object.bucket = bucket
-                loop.backlog.add(loop, for: object, to: Self.destination) { failure in
-                    outcomes.append(failure)
-                    if outcomes.count == keys.count { done(outcomes.count { $0 == nil }) }
-                }
+            var acknowledged = 0
+            let backlog = Backlog(loop, of: Self.destination)
+            _ = await loop.executor.firstError(keys.count, width: keys.count) { index in
+                let key = cluster.target(keys[index]).admitted(by: bucket)
+                if (try? await backlog.addGrouped(key, in: bucket)) != nil { acknowledged += 1 }
             }
+            return acknowledged
         }
     }
 
@@ -110,18 +108,15 @@ import Testing
     @Test(arguments: Interruption.allCases)
     func anInterruptedDissolutionLosesNoChange(interruption: Interruption) async throws {
         let cluster = try await makeCluster()
-        let written: StorageFailure? = await cluster.run { loop, done in
-            Self.group(["a", "b", "c"]).write(loop, beside: cluster.target("a"), to: Self.destination, then: done)
+        try await cluster.run { loop in
+            try await Backlog(loop, of: Self.destination).add(Self.group(["a", "b", "c"]), beside: cluster.target("a"))
         }
-        #expect(written == nil)
         let entries = try await backlog(cluster)
         let name = try #require(entries.first?.group)
         func dissolve() async -> Bool {
-            await cluster.run { loop, done in
-                let place = cluster.target("a").beside(name)
-                BacklogGroup.dissolve(loop, place, keeping: entries.dropFirst(), in: Self.destination) {
-                    done($0 == nil)
-                }
+            await cluster.run { loop in
+                let (backlog, place) = (Backlog(loop, of: Self.destination), cluster.target("a").beside(name))
+                return (try? await backlog.dissolve(place, keeping: Array(entries.dropFirst()))) != nil
             }
         }
 

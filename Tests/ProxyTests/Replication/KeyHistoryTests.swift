@@ -205,7 +205,7 @@ import Testing
     }
 
     private func rows(_ written: [(id: Int, at: Int)], current: (id: Int, at: Int)) -> KeyRows {
-        let pointer = StoredType(visible: [], version: StoredType.Version(id: id(current.id).text, etag: [], size: 0))
+        let pointer = StoredType(visible: [], pointer: ObjectKind.Pointer(id: id(current.id).text, etag: [], size: 0))
         return KeyRows(
             key: [97], name: row([97], at: current.at, type: pointer.bytes),
             versions: written.map { row(VersionName.encode([97], id($0.id)), at: $0.at) })

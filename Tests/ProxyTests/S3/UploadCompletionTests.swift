@@ -12,11 +12,10 @@ struct UploadCompletionTests {
 
     /// One request, step by step.
     private final class Request: @unchecked Sendable {
-        // Unchecked: `attempt` and `upload` are used on the event loop.
+        // Unchecked: `attempt` is used on the event loop.
         private let cluster: TestCluster
         private let proxy: Int
-        private var attempt: UploadCompletion.Attempt?
-        private var upload: ObjectUpload?
+        private var attempt: UploadCompletion?
 
         /// `nil` when it can't begin.
         init?(
@@ -24,35 +23,27 @@ struct UploadCompletionTests {
             choice: [UInt8] = [1]
         ) async {
             (self.cluster, self.proxy) = (cluster, proxy)
-            let hasBegun: Bool = await cluster.run(proxy: proxy) { [self] loop, done in
-                var target = cluster.target("o")
-                if keepsVersions { target.versioning = .kept }
+            let outcome = try? await cluster.run(proxy: proxy) { loop in
+                let upload = MultipartUpload(loop, cluster.plan(for: "o", keepsVersions: keepsVersions), id)
                 let head = ObjectHead(
-                    target.beside(UploadName.upload(target.object, id)), etag: BodyDigest.md5([]), size: 0,
-                    metadata: ObjectMetadata(contentType: []))
-                let attempt = UploadCompletion.Attempt(
-                    loop, target, id, head, choice: choice, name: [UInt8(proxy)],
-                    condition: ifAbsent ? { $0 == nil } : nil)
+                    upload.record, etag: BodyDigest.md5([]), size: 0, metadata: ObjectMetadata(contentType: []))
+                let isAbsent: Precondition = { $0 == nil ? nil : .conditionFailed }
+                let attempt = UploadCompletion(
+                    of: upload, head, choice: choice, name: [UInt8(proxy)], if: ifAbsent ? isAbsent : nil)
                 self.attempt = attempt
-                attempt.probe { result in
-                    guard case .success(true) = result else { return done(false) }
-                    attempt.begin { if case .begun = $0 { done(true) } else { done(false) } }
-                }
+                try await attempt.probe()
+                return try await attempt.begin()
             }
-            guard hasBegun else { return nil }
+            guard outcome == .begun else { return nil }
         }
 
         /// Whether it was stored, and as which version.
         func end() async -> (isStored: Bool, version: VersionID?) {
-            await cluster.run(proxy: proxy) { [self] _, done in
-                let whole = StoredType.Whole(size: 1, etag: Array("e-1".utf8), upload: id)
-                let metadata = ObjectMetadata(
-                    contentType: StoredType(visible: Array("a/b".utf8)[...], whole: whole).bytes)
-                upload = attempt?.make(metadata, length: 0) { [self] outcome, version in
-                    if case .stored = outcome { return done((true, version)) }
-                    attempt?.withdraw { done((false, nil)) }
-                }
-                upload?.finish()
+            await cluster.run(proxy: proxy) { _ in
+                let manifest = ObjectKind.Manifest(size: 1, etag: Array("e-1".utf8), upload: id)
+                let type = StoredType(visible: Array("a/b".utf8)[...], manifest: manifest)
+                let object = try? await self.attempt?.commit(ByteBuffer(), ObjectMetadata(contentType: type.bytes))
+                return (object != nil, object?.version)
             }
         }
     }
@@ -117,13 +108,11 @@ struct UploadCompletionTests {
         let cluster = try await cluster(isEventual: isEventual)
         #expect(await cluster.put("o", [1]).isStored)
         #expect(await Request(cluster, ifAbsent: true)?.end().isStored != true)
-        let isDone: Bool = await cluster.run { loop, done in
+        let outcome = try await cluster.run { loop in
             let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
-            UploadAbort.run(loop, cluster.target("o"), Self.id, now: now) {
-                if case .done = $0 { done(true) } else { done(false) }
-            }
+            return try await MultipartUpload(loop, cluster.target("o"), Self.id).abort(now: now)
         }
-        #expect(isDone)
+        #expect(outcome == .done)
         try await cluster.stop()
     }
 }

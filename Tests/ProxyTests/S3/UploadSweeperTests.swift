@@ -13,32 +13,21 @@ struct UploadSweeperTests {
     ///
     /// - Parameter isCutOff: whether nothing is done any more once its part is on the way to the replicas.
     private func send(_ cluster: TestCluster, isCutOff: Bool = false, versioning: Versioning = .off) async {
-        await cluster.run { (loop, done: @escaping (()) -> Void) in
-            var metadata = ObjectMetadata(contentType: Array("a/b".utf8))
-            metadata.policy = 0
-            let keeper = TestCluster.Keeper<ObjectUpload>()
-            var target = cluster.target("o")
-            target.versioning = versioning
-            let upload = ObjectUpload.make(loop, target, metadata, expectedLength: 1) { _, _ in
-                keeper.value = nil
-                done(())
-            }
-            keeper.value = upload
-            let cut = NIOLoopBound(
-                {
-                    keeper.value?.cancel()
-                    done(())
-                }, eventLoop: loop.eventLoop)
+        _ = try? await cluster.run { loop in
+            let plan = cluster.plan(for: "o", keepsVersions: versioning == .kept)
+            let metadata = ObjectMetadata(contentType: Array("a/b".utf8))
+            let write = try await ClassedWrite(loop, plan, metadata, in: 0, length: 1, digest: nil)
+            let upload = NIOLoopBound(write.upload, eventLoop: loop.eventLoop)
             if isCutOff {
                 cluster.nodes[0].fault = .overtaken { request in
                     guard case .putObject(let put) = request, put.body.readableBytes == 1 else { return nil }
                     cluster.heal()
-                    cluster.eventLoop.execute { cut.value() }
+                    cluster.eventLoop.execute { upload.value.cancel() }
                     return nil
                 }
             }
-            upload.write(ByteBuffer(bytes: [1]))
-            upload.finish()
+            write.upload.write(ByteBuffer(bytes: [1]))
+            _ = try await write.commit(write.upload.finish(), if: nil, for: nil) { $0 }
         }
     }
 
@@ -88,15 +77,13 @@ struct UploadSweeperTests {
 
     /// Removes every row but those of parts and markers, as if their shard had missed them.
     private func unlistObjects(_ cluster: TestCluster) async {
-        await cluster.run { (loop, done: @escaping (()) -> Void) in
+        _ = try? await cluster.run { loop in
             let table = cluster.container()
-            TablePage.read(loop, table, after: UploadName.end, limit: 100) { result in
-                let rows = ((try? result.get().rows) ?? []).map {
-                    TableRow(removed: $0.name, policy: 0, timestamp: $0.timestamp)
-                }
-                let batch = ForwardedRows(table: table.hash, head: nil, rows: rows, isPatient: false, reserveAccess: .none)
-                RowDelivery.run(loop, batch) { _ in done(()) }
+            let rows = try await loop.replicas.page(table, after: UploadName.end, limit: 100).rows.map {
+                TableRow(removed: $0.name, policy: 0, timestamp: $0.timestamp)
             }
+            let batch = ForwardedRows(table: table.hash, head: nil, rows: rows, isPatient: false, reserveAccess: .none)
+            try await loop.replicas.shards.deliver(batch)
         }
         #expect(await cluster.list { $0.marker = UploadName.end } == [])
     }
@@ -136,9 +123,8 @@ struct UploadSweeperTests {
         let (key, id) = try #require(UploadName.decode(Array(marker.utf8)))
         #expect(await cluster.put(String(decoding: UploadName.upload(key, id), as: UTF8.self), []).isStored)
         await unlistObjects(cluster)
-        await cluster.run { (loop, done: @escaping (()) -> Void) in
-            UploadAbort.run(loop, cluster.target("o"), id, now: .max) { _ in done(()) }
-        }
+        let outcome = try await cluster.run { try await MultipartUpload($0, cluster.target("o"), id).abort(now: .max) }
+        #expect(outcome == .isObject)
         #expect(await parts(cluster)?.count == 1)
         try await cluster.stop()
     }
@@ -149,10 +135,7 @@ struct UploadSweeperTests {
         #expect(await cluster.create().isStored)
         let id = [UInt8](repeating: UInt8(ascii: "a"), count: 32)
         let note = String(decoding: UploadName.upload(Array("o".utf8), id), as: UTF8.self)
-        #expect(
-            await cluster.run { loop, done in
-                CompletedUpload.announce(loop, cluster.target("o"), id) { done($0 == nil) }
-            })
+        try await cluster.run { try await CompletedUpload($0, cluster.target("o"), id).announce() }
         #expect(await cluster.put(String(decoding: UploadName.part(1, of: id), as: UTF8.self), [1]).isStored)
         #expect(await cluster.put(note, []).isStored)
         try await cluster.sweepUploads(after: Self.twoDays)

@@ -38,123 +38,76 @@ extension TestCluster {
         _ object: String, _ body: [UInt8], in container: String = "c", ifAbsent: Bool = false,
         paces: Bool = false, type: [UInt8] = Array("text/plain".utf8), proxy: Int = 0
     ) async -> Written {
-        await run(proxy: proxy) { loop, done in
+        await write(proxy: proxy) { loop in
             let target = self.target(object, in: container)
-            let keeper = Keeper<ObjectUpload>()
-            let upload = ObjectUpload(
-                loop, target: target, condition: ifAbsent ? { $0 == nil } : nil,
-                expectedLength: Int64(body.count),
-                seal: { etag, size in
-                    ObjectHead(
-                        account: target.account, container: target.container, object: target.object, size: size,
-                        etag: etag, contentType: type)
-                },
-                completion: { outcome in
-                    // It may be used by who called until that has returned.
-                    loop.eventLoop.assumeIsolated().execute { keeper.value = nil }
-                    switch outcome {
-                    case .stored(let timestamp, _, _): done(.stored(timestamp))
-                    case .conditionFailed: done(.exists)
-                    case .refused: done(.missing)
-                    case .unavailable(let failure): done(.unavailable(failure.reason))
-                    }
-                })
-            keeper.value = upload
-            let source = PacedSource(body)
-            upload.onPause = { paused in
-                source.isPaused = paces && paused
-                source.feed(upload)
+            let upload = ObjectUpload(loop, to: target, length: Int64(body.count))
+            for start in stride(from: 0, to: body.count, by: 16_000) {
+                let piece = ByteBuffer(bytes: body[start...].prefix(16_000))
+                if paces { try await upload.send(piece) } else { upload.write(piece) }
             }
-            source.feed(upload)
+            let whole = try await upload.finish()
+            let head = ObjectHead(target, etag: whole.etag, size: whole.size, metadata: ObjectMetadata(contentType: type))
+            let isAbsent: Precondition = { $0 == nil ? nil : .conditionFailed }
+            return .stored(try await loop.records.commit(upload, head, if: ifAbsent ? isAbsent : nil))
         }
     }
 
     func get(_ object: String, in container: String = "c", newest: Bool = false, proxy: Int = 0) async -> Found {
-        await run(proxy: proxy) { loop, done in
-            let keeper = Keeper<ObjectRead>()
-            let end: (Found) -> Void = { found in
-                loop.eventLoop.assumeIsolated().execute {
-                    keeper.value?.end()
-                    keeper.value = nil
-                }
-                done(found)
+        let found = try? await run(proxy: proxy) { loop -> Found in
+            guard let open = try await loop.records.open(self.target(object, in: container), newest: newest) else {
+                return .missing
             }
-            let read = ObjectRead(loop, target: self.target(object, in: container), wanted: .body, newest: newest) {
-                outcome in
-                switch outcome {
-                case .notFound: end(.missing)
-                case .unavailable: end(.unavailable)
-                case .found(let reply):
-                    if let body = reply.body { return end(.body(Array(body.readableBytesView))) }
-                    var bytes: [UInt8] = []
-                    keeper.value?.pull(
-                        0..<reply.bodyLength, of: reply, onChunk: { bytes += $0.readableBytesView },
-                        onEnd: { end($0 ? .body(bytes) : .cut) }
-                    ).resume()
-                }
-            }
-            keeper.value = read
-            read.start()
+            return await open.readAll().map { .body(Array($0.readableBytesView)) } ?? .cut
         }
+        return found ?? .unavailable
     }
 
     func delete(_ object: String, in container: String = "c", proxy: Int = 0) async -> Written {
-        await run(proxy: proxy) { loop, done in
-            ObjectChanges.delete(loop, self.target(object, in: container)) { done(Self.written($0)) }
-        }
+        await write(proxy: proxy) { Self.written(try await $0.records.delete(self.target(object, in: container))) }
     }
 
     /// Changes the content type.
     func post(_ object: String, type: String, proxy: Int = 0) async -> Written {
-        await run(proxy: proxy) { loop, done in
-            ObjectChanges.update(
-                loop, self.target(object),
-                change: { reply in
-                    var head = try? ObjectHead(decoding: reply.head)
-                    head?.contentType = Array(type.utf8)
-                    return head
-                }, completion: { done(Self.written($0)) })
+        await write(proxy: proxy) { loop in
+            let time = try await loop.records.update(self.target(object)) { record in
+                var head = record.head
+                head.contentType = Array(type.utf8)
+                return head
+            }
+            return Self.written(time)
         }
     }
 
-    static func written(_ outcome: ObjectChanges.Outcome) -> Written {
-        switch outcome {
-        case .stored(let timestamp): .stored(timestamp)
-        case .missing: .missing
-        case .unavailable(let failure): .unavailable(failure.reason)
+    /// Runs a write, and reports its error as a result.
+    func write(proxy: Int = 0, _ body: @escaping @Sendable (ProxyLoop) async throws -> Written) async -> Written {
+        do { return try await run(proxy: proxy, body) } catch {
+            let error = OperationError(wrapping: error)
+            return error.isFailedCondition ? .exists : .unavailable(error.asFailure.reason)
         }
     }
+
+    static func written(_ time: Timestamp?) -> Written { time.map { .stored($0) } ?? .missing }
 
     func create(_ container: String = "c", metadata: [ObjectHead.Header] = []) async -> Written {
-        await run { loop, done in
-            TableChanges.update(
-                loop, self.container(container), creates: true, policy: UpdateTable.anyPolicy, metadata: metadata
-            ) { done(Self.written($0)) }
-        }
+        await write { Self.written(try await $0.replicas.update(self.container(container), creates: true, metadata: metadata)) }
     }
 
     func deleteContainer(_ container: String = "c") async -> Written {
-        await run { loop, done in
-            TableChanges.delete(loop, self.container(container)) { done(Self.written($0)) }
-        }
+        await write { Self.written(try await $0.replicas.delete(self.container(container))) }
     }
 
     /// Nil when no majority says.
     func isThere(_ container: String = "c") async -> Bool? {
-        await run { loop, done in
-            TableRead.run(loop, self.container(container), acceptsMinority: loop.cluster.acceptsMinority) { outcome in
-                guard case .state(let state) = outcome else { return done(nil) }
-                done(state.isLive)
-            }
+        try? await run { loop in
+            try await loop.replicas.read(self.container(container), acceptsMinority: loop.cluster.acceptsMinority).isLive
         }
     }
 
-    static func written(_ outcome: TableChanges.Outcome) -> Written {
-        switch outcome {
+    static func written(_ change: TableChange) -> Written {
+        switch change {
         case .stored(let timestamp, _): .stored(timestamp)
         case .missing, .deleted: .missing
         case .notEmpty, .policyConflict: .notEmpty
-        case .unavailable(let failure): .unavailable(failure.reason)
         }
     }
 
@@ -162,14 +115,12 @@ extension TestCluster {
     func list(_ container: String = "c", _ change: @escaping @Sendable (inout ListTable) -> Void = { _ in }) async
         -> [String]?
     {
-        await run { loop, done in
+        try? await run { loop in
             let target = self.container(container)
             var query = ListTable(table: target.address(0), limit: 10_000)
             change(&query)
-            TableListing.run(loop, target, query, acceptsMinority: loop.cluster.acceptsMinority) { outcome in
-                guard case .page(_, _, let entries) = outcome else { return done(nil) }
-                done(try? Self.names(entries))
-            }
+            let page = try await loop.replicas.list(target, query, acceptsMinority: loop.cluster.acceptsMinority)
+            return try Self.names(page.encodedEntries)
         }
     }
 
@@ -183,30 +134,6 @@ extension TestCluster {
             }
         }
         return names
-    }
-
-    /// Gives an upload its bytes, and waits while it is told to.
-    final class PacedSource {
-        var isPaused = false
-        private var rest: ArraySlice<UInt8>
-        private var isFeeding = false
-        private var isOver = false
-
-        init(_ body: [UInt8]) { rest = body[...] }
-
-        func feed(_ upload: ObjectUpload) {
-            guard !isFeeding, !isOver else { return }
-            isFeeding = true
-            while !isPaused, !rest.isEmpty {
-                let piece = ByteBuffer(bytes: rest.prefix(16_000))
-                rest = rest.dropFirst(16_000)
-                upload.write(piece)
-            }
-            isFeeding = false
-            guard rest.isEmpty else { return }
-            isOver = true
-            upload.finish()
-        }
     }
 
     /// Holds an operation until its answer has come.

@@ -285,6 +285,18 @@ final class TestCluster: @unchecked Sendable {
         }
     }
 
+    /// Runs a task on the event loop, and returns its result.
+    func run<Value: Sendable, Failure: Error>(
+        proxy: Int = 0, _ body: @escaping @Sendable (ProxyLoop) async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let result: Result<Value, Failure> = await run(proxy: proxy) { loop, done in
+            loop.spawn {
+                do throws(Failure) { done(.success(try await body(loop))) } catch { done(.failure(error)) }
+            }
+        }
+        return try result.get()
+    }
+
     private final class Directory: NodeDirectory {
         private let nodes = Mutex<[FaultyNode]>([])
 

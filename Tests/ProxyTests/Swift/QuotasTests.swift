@@ -95,11 +95,12 @@ import Testing
         let bucket = ContainerFacts(
             of: container, head: head, account: nil, quotas: Quotas(container: head, account: nil, policy: "Gold"),
             encryption: nil)
-        let failure = await cluster.run { (loop, done: @escaping (StorageFailure?) -> Void) in
-            let check = QuotaCheck.bound(to: loop, commits: commits, ignoresAccount: false)
-            check.value.reserveCopies(size, in: bucket, then: done)
+        let refusal: OperationError? = await cluster.run { loop in
+            let check = QuotaCheck(loop, commits: commits, ignoresAccount: false)
+            do throws(OperationError) { try await check.reserveCopies(size, in: bucket) } catch { return error }
+            return nil
         }
-        #expect(failure == (fits ? nil : WriteRefusal.quota.failure))
+        #expect(refusal == (fits ? nil : .quota))
         try await cluster.stop()
     }
 }

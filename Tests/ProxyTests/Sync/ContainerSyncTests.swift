@@ -51,10 +51,11 @@ import Testing
         let metadata = fields.map { ObjectHead.Header(name: Array($0.0.utf8), value: Array($0.1.utf8)) }
         #expect(await cluster.create(metadata: metadata).isStored)
         _ = await cluster.commits {
-            let problem = await cluster.run { (loop, done: @escaping (String?) -> Void) in
-                ObjectUpload.store(loop, cluster.target("o"), [1], type: "a/b", deleteAt: 1, then: done)
+            let stored = try? await cluster.run { loop in
+                let metadata = ObjectMetadata(contentType: "a/b".bytes, deleteAt: 1)
+                return try await ObjectWrite.put(loop, ByteBuffer(bytes: [1]), WritePlan(cluster.target("o")), metadata)
             }
-            #expect(problem == nil)
+            #expect(stored != nil)
         }
         let sync = cluster.containerSync(cluster.container().primaries[0])
         sync.use(try ProxySettings(["sync.hosts": "127.0.0.1"], proxies: 1))

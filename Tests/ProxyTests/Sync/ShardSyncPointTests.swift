@@ -52,14 +52,11 @@ struct ShardSyncPointTests {
 
 extension TestCluster {
     fileprivate func unsentDeletionsOfShards() async -> [Timestamp?] {
-        await run { loop, done in
-            ShardDirectory(loop, self.container()).read { layout in
-                guard case .success(let layout) = layout, !layout.isCopying else { return done([]) }
-                ShardSurvey.run(loop, self.container(), layout.compacted) { survey in
-                    let shards = ((try? survey.get().states) ?? [:]).filter { $0.key != ShardLayout.root }
-                    done(shards.values.map { $0.head?.unsentDeletions })
-                }
-            }
+        await run { loop -> [Timestamp?] in
+            guard let layout = try? await loop.replicas.shards.layout(of: self.container()), !layout.isCopying,
+                let survey = try? await loop.replicas.shards.survey(self.container(), layout.compacted)
+            else { return [] }
+            return survey.states.filter { $0.key != ShardLayout.root }.values.map { $0.head?.unsentDeletions }
         }
     }
 }

@@ -18,18 +18,17 @@ import Testing
                 let key = ObjectTarget(
                     cluster: loop.cluster, policy: 0, account: TestProxy.account, container: "main".bytes,
                     object: "key".bytes)
-                let place = try #require(key).version(id)
-                let (reply, object) = try #require(try await loop.find(place))
-                _ = await loop.executor.wait {
-                    ObjectChanges.write(
-                        loop, place, object.with(S3Item.replication, ReplicationStatus.completed.stored),
-                        base: reply.dataTimestamp, at: reply.timestamp.next.next, completion: $0)
-                }
-                let stale = StoredVersion(id: id, place: place, reply: reply, head: object)
-                #expect(await loop.executor.wait { VersionStack.raise(loop, stale, then: $0) } == nil)
+                let plan = WritePlan(try #require(key))
+                let place = plan.key.version(id)
+                let stale = try #require(try await loop.records.find(place))
+                let reply = stale.reply
+                _ = try await loop.replicas.replaceHead(
+                    of: place, with: stale.head.with(S3Item.replication, ReplicationStatus.completed.stored),
+                    base: reply.dataTimestamp, at: reply.timestamp.next.next)
+                try await VersionStack(loop, plan).raise(StoredVersion(id: id, record: stale))
 
-                let found = try #require(try await loop.find(place))
-                #expect(StoredType(found.head.contentType).order ?? .never > id.timestamp)
+                let found = try #require(try await loop.records.find(place))
+                #expect(found.type.order ?? .never > id.timestamp)
                 #expect(found.head.replicationStatus == .completed)
                 #expect(found.head.modified(found.reply.timestamp).seconds == reply.timestamp.seconds)
             }

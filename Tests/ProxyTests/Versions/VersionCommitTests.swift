@@ -20,7 +20,7 @@ import Testing
         let cluster = try await Self.cluster()
         let first = try #require(await cluster.putVersion([1]))
         let second = try #require(await cluster.putVersion([2]))
-        let pending = await cluster.leavePending(isCommitted: false)
+        let pending = try await cluster.leavePending(isCommitted: false)
         #expect(await cluster.hasVersion(pending) == false)
         #expect(await cluster.removeVersion(second) == .removed)
         #expect(await cluster.currentVersion() == first)
@@ -30,7 +30,7 @@ import Testing
     @Test(arguments: [false, true])
     func aCommittedVersionSurvivesItsWriter(isReadFirst: Bool) async throws {
         let cluster = try await Self.cluster()
-        let committed = await cluster.leavePending(isCommitted: true)
+        let committed = try await cluster.leavePending(isCommitted: true)
         if isReadFirst {
             #expect(await cluster.hasVersion(committed))
             #expect(await cluster.put("o", [3]).isStored)
@@ -44,8 +44,8 @@ import Testing
 
     @Test func theSweeperDeletesOnlyWhatIsOldAndUncommitted() async throws {
         let cluster = try await Self.cluster()
-        let committed = await cluster.leavePending(isCommitted: true)
-        _ = await cluster.leavePending(isCommitted: false)
+        let committed = try await cluster.leavePending(isCommitted: true)
+        _ = try await cluster.leavePending(isCommitted: false)
         try await cluster.sweepUploads()
         #expect(await cluster.storedVersions().count == 2)
         try await cluster.sweepUploads(after: 7_200)
@@ -68,11 +68,7 @@ import Testing
     func aVersionFromAClockThatWasAheadDoesNotBecomeCurrentAgain(isDeletedFirst: Bool) async throws {
         let cluster = try await Self.cluster(skews: [0, 20 * 3_600 * 100_000])
         #expect(await cluster.putVersion([1], proxy: 1) != nil)
-        if isDeletedFirst {
-            await cluster.run { (loop, done: @escaping (()) -> Void) in
-                ObjectRemoval.run(loop, cluster.key) { _ in done(()) }
-            }
-        }
+        if isDeletedFirst { _ = await cluster.putMarker() }
         let wanted = try #require(await cluster.putVersion([2]))
         let mistake = try #require(await cluster.putVersion([3]))
         #expect(await cluster.removeVersion(mistake) == .removed)
@@ -85,16 +81,12 @@ import Testing
         let cluster = try await Self.cluster(skews: [0, 30 * 100_000])
         #expect(await cluster.putVersion([1]) != nil)
         for node in cluster.nodes { node.fault = .slow(.milliseconds(5)) }
-        await cluster.run(proxy: 1) { (loop, done: @escaping (()) -> Void) in
-            ObjectRemoval.run(loop, cluster.key) { _ in done(()) }
-        }
+        _ = await cluster.putMarker(proxy: 1)
         cluster.heal()
         let later = try #require(await cluster.putVersion([2]))
-        let facts: [Bool] = await cluster.run { loop, done in
-            KeyState.read(loop, cluster.key) { result in
-                let state = try? result.get()
-                done([state?.newest?.head.isMarker == true, state?.pointer.id == later, state?.isBehind == false])
-            }
+        let facts = try await cluster.run { loop in
+            let state = try await VersionedKey(loop, cluster.plan()).state()
+            return [state.newest?.head.isDeleteMarker == true, state.pointer.id == later, !state.isBehind]
         }
         #expect(facts == [true, true, true])
         try await cluster.stop()
@@ -151,8 +143,7 @@ import Testing
         let cluster = try await Self.cluster()
         let id = try #require(await cluster.putVersion([1]))
         #expect(await cluster.delete(String(decoding: cluster.key.version(id).object, as: UTF8.self)).isStored)
-        let repair = ListingRepair(
-            await cluster.run { loop, done in done(NIOLoopBound(loop, eventLoop: loop.eventLoop)) })
+        let repair = ListingRepair(await cluster.run { loop in NIOLoopBound(loop, eventLoop: loop.eventLoop) })
         #expect(try repair.run(only: { _ in true }, progress: { _ in }).reports.flatMap(\.removedKeys) == ["o"])
         #expect(await cluster.list() == [])
         try await cluster.stop()
@@ -163,10 +154,10 @@ import Testing
         #expect(await cluster.putVersion([1]) != nil)
         for key in ["o", "plain"] {
             #expect(await cluster.put(key, [2]).isStored)
-            let found: Result<Bool, StorageFailure> = await cluster.run { loop, done in
-                ObjectRemoval.findsVersions(loop, cluster.target(key), then: done)
+            let found = try await cluster.run { loop in
+                try await VersionedKey(loop, WritePlan(cluster.target(key))).mayHaveVersions()
             }
-            #expect(try found.get() == (key == "o"))
+            #expect(found == (key == "o"))
         }
         try await cluster.stop()
     }
@@ -193,11 +184,9 @@ import Testing
         cluster.heal()
         cluster.nodes[0].fault = .refuses(.unreachable)
         // The reservations of the deletion last three seconds, which the hold waits for.
-        let isHeld: Bool = await cluster.run { loop, done in
-            let hold = { (reply: ObjectReply) in
-                ObjectHead(live: reply, loop)?.with(S3Item.legalHold, Array("ON".utf8))
-            }
-            ObjectChanges.update(loop, cluster.key.version(id), change: hold) { done($0.failure == nil) }
+        let isHeld = await cluster.run { loop in
+            let hold = { (record: ObjectRecord) in record.head.with(S3Item.legalHold, Array("ON".utf8)) }
+            return (try? await loop.records.update(cluster.key.version(id), hold)) != nil
         }
         cluster.heal()
         #expect(!isHeld)
@@ -224,13 +213,9 @@ import Testing
         let first = try #require(await cluster.putVersion([1]))
         let second = try #require(await cluster.putVersion([2]))
         #expect(await cluster.delete(String(decoding: cluster.key.version(second).object, as: UTF8.self)).isStored)
-        let isFound: Bool = await cluster.run { loop, done in
-            var read: LinkedRead?
-            read = LinkedRead(loop, wanted: .head) { $1(.success(cluster.key)) }
-            read?.start(ObjectName(account: [], container: [], object: [])) { result in
-                done((try? result.get()) != nil)
-                loop.eventLoop.assumeIsolated().execute { read = nil }
-            }
+        let isFound = await cluster.run { loop in
+            var read = LinkedRead(loop, ObjectLocator { _ in cluster.plan() }, wantsBody: false)
+            return (try? await read.open(ObjectName(account: [], container: [], object: []))) != nil
         }
         #expect(isFound == !isEventual)
         #expect(await cluster.currentVersion() == (isEventual ? second : first))
@@ -241,57 +226,57 @@ import Testing
 extension TestCluster {
     fileprivate enum Removal { case removed, refused, failed }
 
-    fileprivate var key: ObjectTarget {
-        var key = target("o")
-        (key.versioning, key.hasVersions) = (.kept, true)
-        return key
+    fileprivate var key: ObjectTarget { plan().key }
+
+    /// For the key `o` in a bucket that keeps versions.
+    fileprivate func plan(hasLock: Bool = false) -> WritePlan {
+        let table = container()
+        var head = TableHead(
+            account: table.account, container: table.container, policy: 0, created: .never, put: .never)
+        head.metadata = [TableHead.Item(name: "X-Versions-Enabled".bytes, value: "True".bytes, timestamp: .never)]
+        if hasLock {
+            head.metadata.append(
+                TableHead.Item(name: S3Item.lock, value: LockConfiguration().stored, timestamp: .never))
+        }
+        let plan = ContainerFacts(of: table.hash, head: head).plan(for: "o".bytes, in: cluster)!
+        precondition(plan.versioning == .kept && (plan.lock != nil) == hasLock)
+        return plan
     }
 
     fileprivate func putVersion(_ body: [UInt8], proxy: Int = 0, deleteAt: UInt64? = nil) async -> VersionID? {
-        await run(proxy: proxy) { loop, done in
-            var upload: ObjectUpload?
+        await run(proxy: proxy) { loop in
             let metadata = ObjectMetadata(contentType: Array("a/b".utf8), deleteAt: deleteAt)
-            upload = ObjectUpload.make(loop, self.key, metadata, expectedLength: Int64(body.count)) { _, id in
-                loop.eventLoop.assumeIsolated().execute { upload = nil }
-                done(id)
-            }
-            upload?.write(ByteBuffer(bytes: body))
-            upload?.finish()
+            return try? await ObjectWrite.put(loop, ByteBuffer(bytes: body), self.plan(), metadata).version
         }
     }
 
-    fileprivate func putMarker() async -> VersionID? {
-        await run { loop, done in
-            ObjectRemoval.run(loop, self.key) { if case .removed(_, let id) = $0 { done(id) } else { done(nil) } }
+    fileprivate func putMarker(proxy: Int = 0) async -> VersionID? {
+        await run(proxy: proxy) { loop in
+            guard case .removed(_, let id)? = try? await ObjectDeletion(loop, self.plan()).run() else { return nil }
+            return id
         }
     }
 
     /// What a writer leaves that crashes before its commit, or right after it.
-    fileprivate func leavePending(isCommitted: Bool) async -> VersionID {
-        await run { loop, done in
+    fileprivate func leavePending(isCommitted: Bool) async throws -> VersionID {
+        try await run { loop in
             let id = VersionID(loop.timestamps.next())
-            var type = StoredType(visible: Array("a/b".utf8)[...])
-            type.isPending = true
+            let type = StoredType(visible: Array("a/b".utf8)[...]).asNewVersion(isPending: true)
             let metadata = ObjectMetadata(contentType: type.bytes)
-            EmptyObject.write(loop, self.key.version(id), metadata) { _ in
-                guard isCommitted else { return done(id) }
-                let head = ObjectHead(self.key.version(id), etag: BodyDigest.md5([]), size: 0, metadata: metadata)
-                let pointer = CurrentVersion(id, head).head(self.key, emptyETag: BodyDigest.md5([]))
-                EmptyObject.write(loop, self.key, pointer.metadata) { _ in done(id) }
-            }
+            try await loop.records.putEmpty(at: self.key.version(id), metadata)
+            guard isCommitted else { return id }
+            let head = ObjectHead(self.key.version(id), etag: BodyDigest.md5([]), size: 0, metadata: metadata)
+            try await loop.records.putEmpty(at: self.key, VersionPointer(id, head).head(at: self.key).metadata)
+            return id
         }
     }
 
     fileprivate func hasVersion(_ id: VersionID) async -> Bool {
-        await run { loop, done in ObjectRemoval.find(loop, self.key.version(id)) { done($0.isThere) } }
+        await run { loop in (try? await loop.records.find(self.key.version(id))) != nil }
     }
 
     fileprivate func currentVersion() async -> VersionID? {
-        await run { loop, done in
-            ObjectRemoval.find(loop, self.key) { found in
-                if case .found(_, let object) = found { done(object.currentVersion) } else { done(nil) }
-            }
-        }
+        await run { loop in try? await loop.records.find(self.key)?.head.currentVersion }
     }
 
     /// The rows, also those of pending versions.
@@ -304,15 +289,12 @@ extension TestCluster {
         _ id: VersionID, reason: VersionRemoval.Reason = .client(isBypassing: false, promotes: true),
         hasLock: Bool = false
     ) async -> Removal {
-        await run { loop, done in
-            var key = self.key
-            if hasLock { key.lock = LockConfiguration() }
-            VersionRemoval.run(loop, key, .version(id), reason: reason) { removal in
-                switch removal.outcome {
-                case .removed, .missing: done(.removed)
-                case .conditionFailed, .refused: done(.refused)
-                case .unavailable: done(.failed)
-                }
+        await run { loop in
+            do throws(OperationError) {
+                _ = try await VersionRemoval(loop, self.plan(hasLock: hasLock), .version(id), reason: reason).run()
+                return .removed
+            } catch {
+                return error.failure == nil ? .refused : .failed
             }
         }
     }

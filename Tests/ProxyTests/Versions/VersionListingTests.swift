@@ -26,12 +26,11 @@ import Testing
             let ids = (0..<count).map { VersionID(Timestamp(ticks: UInt64(100 + $0))) }.reversed() as [VersionID]
             let marks = ids.map { _ in Int.random(in: 0..<3, using: &random) == 0 }
             for (id, isMark) in zip(ids, marks) {
-                let type = isMark ? DeletionMark.contentType : Array("a/b".utf8)
+                let type = isMark ? StoredType.deleteMarker : Array("a/b".utf8)
                 rows.append(Self.row(VersionName.encode(name, id), type))
             }
             // Pending versions, which no page shows, among and around the others.
-            var pending = StoredType(visible: Array("a/b".utf8)[...])
-            pending.isPending = true
+            let pending = StoredType(visible: Array("a/b".utf8)[...]).asNewVersion(isPending: true)
             for ticks: UInt64 in 99...104 where Int.random(in: 0..<4, using: &random) == 0 {
                 rows.append(Self.row(VersionName.encode(name, VersionID(Timestamp(ticks: ticks, tieBreak: 1))), pending.bytes))
             }
@@ -42,8 +41,8 @@ import Testing
                 items.append(Self.text(name, "null", true))
                 latest = nil
             } else if kind == 1, let id = zip(ids, marks).filter({ !$0.1 }).map(\.0).randomElement(using: &random) {
-                let version = StoredType.Version(id: id.text, etag: [], size: 1)
-                rows.append(Self.row(name, StoredType(visible: Array("a/b".utf8)[...], version: version).bytes))
+                let version = ObjectKind.Pointer(id: id.text, etag: [], size: 1)
+                rows.append(Self.row(name, StoredType(visible: Array("a/b".utf8)[...], pointer: version).bytes))
                 latest = id
             }
             for id in ids { items.append(Self.text(name, String(decoding: id.text, as: UTF8.self), id == latest)) }
@@ -74,21 +73,18 @@ import Testing
 
     private func page(
         _ model: Model, _ limit: Int, _ isReversed: Bool, after marker: VersionListing.Marker?
-    ) -> [VersionListing.Item] {
+    ) async -> [VersionListing.Item] {
         let table = TableAddress(device: 0, kind: .container, hash: .init(high: 0, low: 0))
         let list = ListTable(table: table, limit: limit, reverse: isReversed).withoutVersions
-        let (names, versions) = VersionListing.questions(list, limit: limit, after: marker)
+        let (names, versions) = VersionListing.queries(list, limit: limit, after: marker)
         let listed = model.list(names)
         let page = VersionListing.Page(names: listed, isPartial: listed.count > limit)
-        var items: [VersionListing.Item] = []
-        VersionListing.readVersions(versions, beside: page, by: { $1(model.list($0)) }) {
-            items = VersionListing(names: page, versions: $0, limit: limit, isReversed: isReversed, marker: marker).items
-        }
-        return items
+        let found = await VersionListing.readVersions(versions, beside: page) { model.list($0) }
+        return VersionListing(names: page, versions: found, limit: limit, isReversed: isReversed, marker: marker).items
     }
 
     @Test(arguments: [false, true])
-    func pagesMakeUpTheWhole(isReversed: Bool) {
+    func pagesMakeUpTheWhole(isReversed: Bool) async {
         let seed = TestRun.seed
         var random = SeededGenerator(seed: seed)
         for _ in 0..<2_000 {
@@ -97,7 +93,7 @@ import Testing
             var listed: [String] = []
             var marker: VersionListing.Marker?
             while true {
-                let items = page(model, limit, isReversed, after: marker)
+                let items = await page(model, limit, isReversed, after: marker)
                 guard !items.isEmpty, listed.count <= model.items.count else { break }
                 for case .version(let row, let id, let isLatest) in items {
                     let last = VersionName.decode(row.name)?.object ?? row.name

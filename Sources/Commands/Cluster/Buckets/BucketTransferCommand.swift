@@ -109,7 +109,9 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
                     lastMessage = .now
                     Terminal.say("Copied or checked \(Terminal.size(report.bytes))")
                 }
-                return transfer.start(mode)
+                return proxy.loop.value.future {
+                    do { return try await transfer.run(mode) } catch { throw StorageFailure(reporting: error) }
+                }
             }.wait()
         } catch let failure as StorageFailure {
             throw CommandError(

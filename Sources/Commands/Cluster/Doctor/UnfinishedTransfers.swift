@@ -13,7 +13,9 @@ enum UnfinishedTransfers {
         let logger = Logger(label: "doctor") { _ in SwiftLogNoOpLogHandler() }
         guard let proxy = try? DetachedProxy(directory: ClusterDirectory(data), logger: logger) else { return [] }
         defer { proxy.close() }
-        let entries = try? proxy.eventLoop.flatSubmit { TransferJournal(proxy.loop.value).unfinished() }.wait()
+        let entries = try? proxy.eventLoop.flatSubmit {
+            proxy.loop.value.future { try await TransferJournal(proxy.loop.value).unfinished() }
+        }.wait()
         return (entries ?? []).map { entry -> Finding in
             let name = String(decoding: entry.from + [UInt8(ascii: "/")] + entry.bucket, as: UTF8.self).printable
             let owner = String(decoding: entry.to, as: UTF8.self).printable

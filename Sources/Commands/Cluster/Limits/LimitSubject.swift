@@ -78,13 +78,13 @@ struct LimitSubject {
 
     /// Throws for a bucket that does not exist.
     func usage() throws -> OperatorQuota.Usage {
-        let usage = try withQuota { $0.usage() }
+        let usage = try withQuota { quota, loop in loop.future { try await quota.usage() } }
         guard usage.exists || kind != .bucket else { throw CommandError("there is no bucket \(name)") }
         return usage
     }
 
     func withQuota<Value: Sendable>(
-        _ body: @escaping @Sendable (OperatorQuota) -> EventLoopFuture<Value>
+        _ body: @escaping @Sendable (OperatorQuota, ProxyLoop) -> EventLoopFuture<Value>
     ) throws -> Value {
         let (account, bucket) = try place()
         let directory = ClusterDirectory(store.data)
@@ -94,7 +94,8 @@ struct LimitSubject {
         defer { proxy.close() }
         do {
             return try proxy.eventLoop.flatSubmit {
-                body(OperatorQuota(proxy.loop.value, account: account, bucket: bucket))
+                let loop = proxy.loop.value
+                return body(OperatorQuota(loop, account: account, bucket: bucket), loop)
             }.wait()
         } catch {
             throw CommandError("no majority of the replicas of \(name) responds: see `ringfort status`")

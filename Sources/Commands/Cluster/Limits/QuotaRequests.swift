@@ -40,7 +40,9 @@ struct SetQuota: SubjectChange {
             throw Fault.invalid("Send size or objects: a whole number, or -1 for none.")
         }
         let subject = LimitSubject(store: node.store, kind: kind, name: name)
-        let isSet = try subject.withQuota { [size, objects] in $0.set(bytes: size, objects: objects) }
+        let isSet = try subject.withQuota { [size, objects] quota, loop in
+            loop.future { try await quota.set(bytes: size, objects: objects) }
+        }
         guard isSet else { throw CommandError("there is no \(kind) \(name)") }
         return try ShowQuota(kind: kind, name: name).run(on: node)
     }

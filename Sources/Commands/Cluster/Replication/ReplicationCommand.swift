@@ -117,12 +117,11 @@ struct ReplicationCommand: ParsableCommand {
         }
 
         private func show(_ summary: BucketComparison.Summary) {
-            for finding in summary.findings {
+            let rows = summary.findings.map { finding in
                 let reason = finding.reason.isEmpty ? "" : ": \(finding.reason)"
-                print(
-                    "\(finding.difference.rawValue.padded(15)) \(finding.key.debugDescription) \(finding.version)\(reason)"
-                )
+                return [finding.difference.rawValue, "\(finding.key.debugDescription) \(finding.version)\(reason)"]
             }
+            for line in TextTable(rows: rows).lines { print(line) }
             let unlisted = summary.differences - summary.findings.count
             if unlisted > 0 { print("... and \(unlisted) more") }
             print(

@@ -30,32 +30,23 @@ final class ManifestReader {
         let logger = Logger(label: "verify") { _ in SwiftLogNoOpLogHandler() }
         let proxy = try self.proxy ?? DetachedProxy(directory: directory, logger: logger)
         self.proxy = proxy
-        let promise = proxy.eventLoop.makePromise(of: ByteBuffer.self)
-        proxy.eventLoop.execute { Self.read(name, policy: UInt8(policy), proxy.loop.value, promise) }
-        return Array(try promise.futureResult.wait().readableBytesView)
+        let bytes = proxy.eventLoop.flatSubmit { [loop = proxy.loop] in
+            Self.read(name, policy: UInt8(policy), loop.value)
+        }
+        return Array(try bytes.wait().readableBytesView)
     }
 
-    private static func read(
-        _ name: ObjectName, policy: UInt8, _ loop: ProxyLoop, _ promise: EventLoopPromise<ByteBuffer>
-    ) {
-        let target = ObjectTarget(
-            cluster: loop.cluster, policy: policy, account: name.account, container: name.container, object: name.object
-        )
-        guard let target else { return promise.fail(CommandError("its storage policy is not in the cluster map")) }
-        var read: ObjectRead?
-        func end(_ bytes: ByteBuffer?) {
-            // The read is still on the stack.
-            loop.eventLoop.assumeIsolated().execute {
-                read?.end()
-                read = nil
-                promise.completeWith(bytes.map { .success($0) } ?? .failure(CommandError("too few copies are ok")))
+    private static func read(_ name: ObjectName, policy: UInt8, _ loop: ProxyLoop) -> EventLoopFuture<ByteBuffer> {
+        loop.future {
+            let target = ObjectTarget(
+                cluster: loop.cluster, policy: policy, account: name.account, container: name.container,
+                object: name.object)
+            guard let target else { throw CommandError("its storage policy is not in the cluster map") }
+            guard let bytes = try? await loop.records.open(target)?.readAll() else {
+                throw CommandError("too few copies are ok")
             }
+            return bytes
         }
-        read = ObjectRead(loop, target: target, wanted: .body) { outcome in
-            guard case .found(let reply) = outcome else { return end(nil) }
-            read?.gather(reply, then: end)
-        }
-        read?.start()
     }
 }
 

@@ -119,15 +119,15 @@ struct ObjectCommand: ParsableCommand {
                 return print(value.text)
             }
             print("partition \(partition), hash \(hash.hex)")
+            var table = TextTable(rows: [])
             for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments), ("shared", shared)] {
                 for holding in holdings {
                     let device = holding.device
-                    print(
-                        kind,
-                        "r\(device.region)z\(device.zone)-\(device.ip):\(device.port)/\(device.device)".padded(32),
-                        holding.text)
+                    let place = "r\(device.region)z\(device.zone)-\(device.ip):\(device.port)/\(device.device)"
+                    table.add("\(kind) \(place)", holding.text)
                 }
             }
+            print(table)
         }
     }
 }

@@ -1,4 +1,4 @@
-package import PlatformKit
+import PlatformKit
 
 // Nodes of two releases exchange commands during an upgrade, so neither the members nor the names may change.
 
@@ -34,7 +34,7 @@ extension AgentCommand: StoredValue {
             if let job = message.job {
                 GuestChange.all(with: message.argument).map { .change($0, of: server, job: job) }
             } else {
-                GuestCall.all(with: message.argument).map { .call($0, on: server) } + [.uptime, .reconcile(server)]
+                GuestRequest.all(with: message.argument).map { .call($0, on: server) } + [.uptime, .reconcile(server)]
             }
         guard let command = candidates.first(where: { $0.name == message.method }) else {
             throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: "The command is not known."))
@@ -79,7 +79,7 @@ extension GuestChange {
     }
 }
 
-extension GuestCall {
+extension GuestRequest {
     fileprivate var spelling: (name: String, argument: String) {
         switch self {
         case .status: ("status", "")
@@ -93,7 +93,7 @@ extension GuestCall {
     }
 
     /// Every call that a message with this argument can mean.
-    fileprivate static func all(with argument: String) -> [GuestCall] {
+    fileprivate static func all(with argument: String) -> [GuestRequest] {
         [.status, .isBusy, .consoleLog, .statistics, .abortMigration, .forceMigration, .setPassword(argument)]
     }
 }

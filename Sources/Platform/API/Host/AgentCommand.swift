@@ -6,7 +6,7 @@ package enum AgentCommand: Equatable, Sendable {
     /// Changes a guest for the operation with the id `job`. It runs in the background, one at a time for each guest.
     case change(GuestChange, of: ServerID, job: String)
     /// Is done before the agent responds.
-    case call(GuestCall, on: ServerID)
+    case call(GuestRequest, on: ServerID)
     /// Returns the host's uptime and load.
     case uptime
     /// Brings a guest into line with its server. Only the agent gives itself this.
@@ -37,7 +37,7 @@ package enum GuestChange: Equatable, Sendable {
 }
 
 /// A request about a guest that a host can answer at once.
-package enum GuestCall: Equatable, Sendable {
+package enum GuestRequest: Equatable, Sendable {
     case status, isBusy, consoleLog, statistics, abortMigration, forceMigration
     case setPassword(String)
 }

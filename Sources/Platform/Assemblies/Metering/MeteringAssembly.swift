@@ -110,15 +110,11 @@ package final class MeteringAssembly: ServiceAssembly {
 
     private static func usage(of project: String, _ assembly: ProxyAssembly) -> StoreUsage? {
         let (eventLoop, proxy) = assembly.loops[0]
-        let promise = eventLoop.makePromise(of: StoreUsage?.self)
-        eventLoop.execute {
-            let account = TableTarget(cluster: proxy.value.cluster, account: Array("AUTH_\(project)".utf8))
-            TableRead.run(proxy.value, account) { outcome in
-                guard case .state(let state) = outcome else { return promise.succeed(nil) }
-                promise.succeed(
-                    StoreUsage(bytes: Int(state.bytes), objects: Int(state.count), containers: Int(state.rows)))
-            }
-        }
-        return try? promise.futureResult.wait()
+        let state = try? eventLoop.flatSubmit {
+            let loop = proxy.value
+            let account = TableTarget(cluster: loop.cluster, account: Array("AUTH_\(project)".utf8))
+            return loop.future { try await loop.replicas.read(account) }
+        }.wait()
+        return state.map { StoreUsage(bytes: Int($0.bytes), objects: Int($0.count), containers: Int($0.rows)) }
     }
 }

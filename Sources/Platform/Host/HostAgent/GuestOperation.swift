@@ -24,7 +24,7 @@ struct GuestOperation {
         return .null
     }
 
-    private func respond(to call: GuestCall) throws -> JSONValue {
+    private func respond(to call: GuestRequest) throws -> JSONValue {
         switch call {
         case .status: return (try driver.status(of: id)?.state.rawValue).stored
         case .isBusy: return agent.isBusy(with: id).stored

@@ -8,7 +8,7 @@ package import VirtualDisk
 package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
     // Unchecked: the state is used only on `eventLoop`.
 
-    private typealias Attempt<Value> = @Sendable (OwnObjects, @escaping (Result<Value, StorageFailure>) -> Void) -> Void
+    private typealias Attempt<Value> = nonisolated(nonsending) @Sendable (OwnObjects) async throws -> Value
 
     private let eventLoop: any EventLoop
     private let proxy: NIOLoopBound<ProxyLoop>
@@ -51,16 +51,16 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
     ) {
         let expected: ByteBuffer? = if case .unchanged(let bytes) = condition { bytes } else { nil }
         onLoop { [self] in
-            retry({ $0.put(name, parts, replacing: expected, reserveAccess: reserveAccess, then: $1) }, then: then)
+            retry({ try await $0.put(name, parts, replacing: expected, reserveAccess: reserveAccess) }, then: then)
         }
     }
 
     package func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>) {
-        read({ $0.get(name, range: span.clamped(toSize:), then: $1) }, then: then)
+        read({ try await $0.get(name, range: span.clamped(toSize:)) }, then: then)
     }
 
     package func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>) {
-        read({ $0.getImmutable(name, range: range, then: $1) }, then: then)
+        read({ try await $0.getImmutable(name, range: range) }, then: then)
     }
 
     private func read(_ attempt: @escaping Attempt<ByteBuffer?>, then: @escaping DiskCompletion<ByteBuffer?>) {
@@ -78,34 +78,19 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
 
     package func list(prefix: String, after marker: String, limit: Int, then: @escaping DiskCompletion<[ListedObject]>)
     {
-        let attempt: Attempt<[ListedObject]> = { objects, done in
-            objects.list(prefix: prefix, after: marker, limit: limit) { result in
-                done(result.map { rows in rows.map { ListedObject($0) } })
-            }
+        let attempt: Attempt<[ListedObject]> = { objects in
+            try await objects.list(prefix: prefix, after: marker, limit: limit).map { ListedObject($0) }
         }
         onLoop { [self] in retry(attempt, then: then) }
     }
 
     package func delete(_ name: String, then: @escaping DiskCompletion<Void>) {
-        let attempt: Attempt<Void> = { objects, done in
-            objects.remove(name) { failure in done(failure.map { .failure($0) } ?? .success(())) }
-        }
-        onLoop { [self] in retry(attempt, then: then) }
+        onLoop { [self] in retry({ try await $0.remove(name) }, then: then) }
     }
 
     package func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
-        let attempt: Attempt<Int64?> = { objects, done in
-            var running: ObjectRead?
-            objects.read(name) {
-                running = $0
-            } then: { found in
-                running.take()?.end()
-                switch found {
-                case .object(let reply): done(.success(Int64(reply.dataTimestamp.ticks) * 10))
-                case .missing: done(.success(nil))
-                case .unavailable(let failure): done(.failure(failure))
-                }
-            }
+        let attempt: Attempt<Int64?> = { objects in
+            try await objects.open(name).map { Int64($0.reply.dataTimestamp.ticks) * 10 }
         }
         onLoop { [self] in retry(attempt, then: then) }
     }
@@ -129,15 +114,14 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
         _ attempt: @escaping Attempt<Value>, since firstFailure: NIODeadline? = nil,
         then: @escaping DiskCompletion<Value>
     ) {
-        attempt(objects) { [self] result in
-            switch result {
-            case .success(let value): then(.success(value))
-            case .failure(let failure):
+        proxy.value.spawn { [self] in
+            do { then(.success(try await attempt(objects))) } catch {
                 let since = firstFailure ?? eventLoop.now
                 let waited = eventLoop.now - since
-                let error = error(for: failure)
+                let error = self.error(for: OperationError(wrapping: error).asFailure)
                 guard case .unavailable = error, eventLoop.now < lastRetry, retryTime.map({ waited < $0 }) ?? true
                 else { return then(.failure(error)) }
+                // Not a sleep of the task, because the request has to fail if the event loop shuts down meanwhile.
                 let pause = min(max(waited, Self.firstPause), Self.longestPause)
                 eventLoop.scheduleTask(in: pause) { [self] in retry(attempt, since: since, then: then) }
                     .futureResult.whenFailure { _ in then(.failure(error)) }

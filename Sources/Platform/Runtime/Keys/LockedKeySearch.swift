@@ -19,17 +19,20 @@ package struct LockedKeySearch: Sendable {
         var pages = 0
         var nextBuckets: [UInt8]? = []
         while let marker = nextBuckets {
-            let buckets = try run(in: project) { $0.buckets(after: marker) }
+            let buckets = try run(in: project) { try await $0.buckets(after: marker) }
             nextBuckets = buckets.next
             for bucket in buckets.names {
                 guard goesOn() else { return nil }
-                guard try run(in: project, { $0.mayHaveLocks(bucket) }) else { continue }
+                guard try run(in: project, { try await $0.mayHaveLocks(bucket) }) else { continue }
                 var keys = LockedKeys()
                 var nextRows: [UInt8]? = []
                 while let marker = nextRows {
                     pages += 1
                     guard pages <= Self.maxPages, goesOn() else { return nil }
-                    (keys, nextRows) = try run(in: project) { [keys] in $0.add(to: keys, from: bucket, after: marker) }
+                    let known = keys
+                    (keys, nextRows) = try run(in: project) {
+                        try await $0.add(to: known, from: bucket, after: marker)
+                    }
                 }
                 guard let ids = keys.ids else { return nil }
                 needed.formUnion(ids)
@@ -39,12 +42,16 @@ package struct LockedKeySearch: Sendable {
     }
 
     private func run<Value: Sendable>(
-        in project: String, _ step: @escaping @Sendable (AccountPurge) -> EventLoopFuture<Value>
+        in project: String, _ step: nonisolated(nonsending) @escaping @Sendable (AccountPurge) async throws -> Value
     ) throws -> Value {
         let (eventLoop, loop) = proxy
         let account = StorageAccount.name(of: project.utf8)
-        do { return try eventLoop.flatSubmit { step(AccountPurge(loop.value, account: account)) }.wait() } catch {
-            throw (error as? StorageFailure).map(ServiceObjects.fault) ?? Fault.ending
+        do {
+            return try eventLoop.flatSubmit {
+                loop.value.future { try await step(AccountPurge(loop.value, account: account)) }
+            }.wait()
+        } catch {
+            throw ((error as? OperationError)?.failure).map(ServiceObjects.fault) ?? Fault.ending
         }
     }
 }

@@ -7,16 +7,19 @@ import StorageWire
 /// The store as services use it: from threads that wait, to an event loop of the proxy in this process.
 final class ServiceObjects: BulkStore {
     private let eventLoop: any EventLoop
+    private let loop: NIOLoopBound<ProxyLoop>
     private let objects: NIOLoopBound<OwnObjects>
 
     /// - Parameter policy: the storage policy that they have.
     init(_ loop: NIOLoopBound<ProxyLoop>, container: String, policy: UInt8) {
+        self.loop = loop
         eventLoop = loop.value.eventLoop
         objects = NIOLoopBound(OwnObjects(loop.value, container: container, policy: policy), eventLoop: eventLoop)
     }
 
-    static func fault(_ failure: StorageFailure) -> Fault {
-        Fault(503, "The store can't be reached.", detail: "\(failure.reason) \(failure.detail)")
+    static func fault(_ error: any Error) -> Fault {
+        let failure = OperationError(wrapping: error).asFailure
+        return Fault(503, "The store can't be reached.", detail: "\(failure.reason) \(failure.detail)")
     }
 
     // MARK: In
@@ -33,6 +36,7 @@ final class ServiceObjects: BulkStore {
                 self.isPaused = isPaused
                 if !isPaused { gate.openWide() }
             }
+            upload.onFailure = { [self] in end(self.upload?.failure) }
             gate.openWide()
         }
 
@@ -41,31 +45,33 @@ final class ServiceObjects: BulkStore {
             if !isPaused { gate.open() }
         }
 
-        func finish() { upload?.finish() }
+        func commit(to objects: OwnObjects, on loop: ProxyLoop) {
+            guard let upload, upload.failure == nil else { return }
+            upload.onFailure = nil
+            loop.future { try await objects.commit(upload) }.whenComplete { [self] result in
+                if case .failure(let error) = result { end(error) } else { end(nil) }
+            }
+        }
 
         func cancel() {
+            upload?.onFailure = nil
             upload?.cancel()
             upload = nil
         }
 
-        func end(_ failure: StorageFailure?) { gate.end(failure.map(ServiceObjects.fault)) }
+        func end(_ error: (any Error)?) { gate.end(error.map(ServiceObjects.fault)) }
     }
 
     func write(_ name: String, hashedBy md5: SeriesMD5, _ next: @escaping () throws -> ByteBuffer?) throws {
         let writing = Writing()
-        eventLoop.execute { [objects] in
-            objects.value.write(name) {
-                $0.series = md5
-                writing.begin($0)
-            } then: {
-                writing.end($0)
-            }
+        spawn { objects in
+            do { writing.begin(try await objects.upload(name, hashedBy: md5)) } catch { writing.end(error) }
         }
         // Whatever has become of it, it holds on to nothing.
         defer { eventLoop.execute { writing.cancel() } }
         while writing.gate.pass() {
             guard let bytes = try next() else {
-                eventLoop.execute { writing.finish() }
+                eventLoop.execute { [loop, objects] in writing.commit(to: objects.value, on: loop.value) }
                 break
             }
             eventLoop.execute { writing.write(bytes) }
@@ -77,17 +83,18 @@ final class ServiceObjects: BulkStore {
 
     /// A download under way. Belongs to the event loop.
     private final class Reading: @unchecked Sendable {
-        var read: ObjectRead?
+        private var object: OpenRecord?
         var transfer: (any BodyStream)?
 
-        func begin(_ range: Range<Int64>, of reply: ObjectReply, to inbox: Inbox) {
-            if var bytes = reply.body {
+        func begin(_ range: Range<Int64>, of object: OpenRecord, to inbox: Inbox) {
+            self.object = object
+            if var bytes = object.reply.body {
                 bytes.moveReaderIndex(forwardBy: min(bytes.readableBytes, Int(range.lowerBound)))
                 if let part = bytes.readSlice(length: min(bytes.readableBytes, range.count)) { _ = inbox.push(part) }
                 return inbox.end()
             }
-            transfer = read?.pull(
-                range, of: reply,
+            transfer = object.stream(
+                range,
                 onChunk: { [self] chunk in if inbox.push(chunk) { transfer?.pause() } },
                 onEnd: { isWhole in
                     inbox.end(
@@ -98,24 +105,20 @@ final class ServiceObjects: BulkStore {
 
         func end() {
             transfer = nil
-            read?.end()
-            read = nil
+            object?.close()
+            object = nil
         }
     }
 
     func read(_ name: String, _ range: Range<Int64>, _ body: @escaping (ByteBuffer) throws -> Void) throws {
         let reading = Reading()
         let inbox = Inbox { [eventLoop] in eventLoop.execute { reading.transfer?.resume() } }
-        eventLoop.execute { [objects] in
-            objects.value.read(name) {
-                reading.read = $0
-            } then: { found in
-                switch found {
-                case .missing:
-                    inbox.end(Fault(500, "Bytes of the object are missing.", detail: "\(name) is not in the store"))
-                case .unavailable(let failure): inbox.end(Self.fault(failure))
-                case .object(let reply): reading.begin(range, of: reply, to: inbox)
-                }
+        spawn { objects in
+            do {
+                if let object = try await objects.open(name) { return reading.begin(range, of: object, to: inbox) }
+                inbox.end(Fault(500, "Bytes of the object are missing.", detail: "\(name) is not in the store"))
+            } catch {
+                inbox.end(Self.fault(error))
             }
         }
         defer { eventLoop.execute { reading.end() } }
@@ -123,12 +126,13 @@ final class ServiceObjects: BulkStore {
     }
 
     func remove(_ name: String) throws {
-        let promise = eventLoop.makePromise(of: Void.self)
-        eventLoop.execute { [objects] in
-            objects.value.remove(name) { failure in
-                if let failure { promise.fail(Self.fault(failure)) } else { promise.succeed() }
-            }
+        let removal = eventLoop.flatSubmit { [loop, objects] in
+            loop.value.future { try await objects.value.remove(name) }
         }
-        try promise.futureResult.wait()
+        do { try removal.wait() } catch { throw Self.fault(error) }
+    }
+
+    private func spawn(_ work: nonisolated(nonsending) @escaping @Sendable (OwnObjects) async -> Void) {
+        eventLoop.execute { [loop, objects] in loop.value.spawn { await work(objects.value) } }
     }
 }

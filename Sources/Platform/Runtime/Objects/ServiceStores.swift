@@ -50,12 +50,9 @@ package final class ServiceStores: BulkStores {
     }
 
     package func first() throws -> Int? {
-        let promise = eventLoop.makePromise(of: UInt8?.self)
-        eventLoop.execute { [loop, container] in
-            OwnObjects.firstPolicy(loop.value, container: container) { found in
-                promise.completeWith(found.mapError { ServiceObjects.fault($0) })
-            }
+        let policy = eventLoop.flatSubmit { [loop, container] in
+            loop.value.future { try await OwnObjects.firstPolicy(loop.value, container: container) }
         }
-        return try promise.futureResult.wait().map { Int($0) }
+        do { return try policy.wait().map { Int($0) } } catch { throw ServiceObjects.fault(error) }
     }
 }

@@ -65,8 +65,8 @@ package final class ProjectAccounts: Sendable {
             "settings", .last, list: { [self] in try self.metadata(of: $0) }, owners: { [] }
         ) { [self] _, purge in
             for account in accounts(of: purge.project) {
-                let items = try run(in: account) { $0.contents(limit: 1) }.items
-                try run(in: account) { $0.remove(items: items) }
+                let items = try run(in: account) { try await $0.contents(limit: 1) }.items
+                try run(in: account) { try await $0.remove(items: items) }
             }
         }
         return ProjectHoldings([buckets, principals, metadata, settings.limits])
@@ -166,7 +166,7 @@ package final class ProjectAccounts: Sendable {
 
     private func hasBuckets(_ project: String) throws -> Bool {
         try accounts(of: project).contains { account in
-            try !run(in: account) { $0.contents(limit: 1) }.buckets.isEmpty
+            try !run(in: account) { try await $0.contents(limit: 1) }.buckets.isEmpty
         }
     }
 
@@ -191,7 +191,7 @@ package final class ProjectAccounts: Sendable {
     private func buckets(
         in account: [UInt8], as kind: String, isInUse: Bool, scanningUntil deadline: ContinuousClock.Instant
     ) throws -> [ProjectResource] {
-        try run(in: account) { $0.contents(limit: Self.maxBuckets) }.buckets.map { row in
+        try run(in: account) { try await $0.contents(limit: Self.maxBuckets) }.buckets.map { row in
             // Its members can still lock versions, so a purge must not rely on this scan.
             defer { if isInUse { remember(nil, row.name, of: account) } }
             var bucket = ProjectResource(kind: kind, id: Self.text(row.name))
@@ -211,12 +211,12 @@ package final class ProjectAccounts: Sendable {
     private func scan(_ bucket: [UInt8], of account: [UInt8], goesOn: () -> Bool) throws -> Progress {
         var state = remembered(bucket, of: account) ?? .scanning(after: [])
         if case .locked(let old) = state {
-            let lock = try run(in: account) { $0.firstLock(among: [old.row], of: bucket) }
+            let lock = try run(in: account) { try await $0.firstLock(among: [old.row], of: bucket) }
             state = lock.map { .locked($0) } ?? .scanning(after: [])
             remember(state, bucket, of: account)
         }
         while case .scanning(let marker) = state, goesOn() {
-            switch try run(in: account, { $0.scan(bucket, after: marker) }) {
+            switch try run(in: account, { try await $0.scan(bucket, after: marker) }) {
             case .more(let next): state = .scanning(after: next)
             case .locked(let lock): state = .locked(lock)
             case .end: state = .emptying(after: [])
@@ -230,11 +230,12 @@ package final class ProjectAccounts: Sendable {
         let (name, own) = (Array(listed.id.utf8), StorageAccount.name(of: purge.project.utf8))
         guard let account = listed.kind == Self.serviceBucket ? settings.serviceAccount(of: purge.project) : own,
             case .emptying(var marker) = try scan(name, of: account, goesOn: purge.goesOn),
-            try run(in: account, { $0.isolate(name) }),
-            let row = try run(in: account, { $0.row(of: name) })
+            try run(in: account, { try await $0.isolate(name) }),
+            let row = try run(in: account, { try await $0.row(of: name) })
         else { return }
         repeat {
-            switch try run(in: account, { [marker] in $0.empty(row, after: marker) }) {
+            let start = marker
+            switch try run(in: account, { try await $0.empty(row, after: start) }) {
             case .more(let next): marker = next
             case .locked(let lock): return remember(.locked(lock), name, of: account)
             case .end: return remember(nil, name, of: account)
@@ -259,18 +260,22 @@ package final class ProjectAccounts: Sendable {
         var resource = ProjectResource(kind: "settings", id: "object store")
         resource.isSetting = true
         let items = try accounts(of: project).flatMap { account in
-            try run(in: account) { $0.contents(limit: 1) }.items
+            try run(in: account) { try await $0.contents(limit: 1) }.items
         }
         return items.isEmpty ? [] : [resource]
     }
 
     /// Blocks until a step has ended on the proxy's event loop.
     private func run<Value: Sendable>(
-        in account: [UInt8], _ step: @escaping @Sendable (AccountPurge) -> EventLoopFuture<Value>
+        in account: [UInt8], _ step: nonisolated(nonsending) @escaping @Sendable (AccountPurge) async throws -> Value
     ) throws -> Value {
         let (eventLoop, loop) = proxy
-        do { return try eventLoop.flatSubmit { step(AccountPurge(loop.value, account: account)) }.wait() } catch {
-            throw (error as? StorageFailure).map(ServiceObjects.fault) ?? Fault.ending
+        do {
+            return try eventLoop.flatSubmit {
+                loop.value.future { try await step(AccountPurge(loop.value, account: account)) }
+            }.wait()
+        } catch {
+            throw ((error as? OperationError)?.failure).map(ServiceObjects.fault) ?? Fault.ending
         }
     }
 

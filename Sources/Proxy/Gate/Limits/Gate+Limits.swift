@@ -61,7 +61,7 @@ extension Gate {
         var size = limits.size(of: table.hash, now: .now())
         if needsSize, size == nil {
             let count = UInt64(
-                clamping: try await loop.read(table, acceptsMinority: loop.cluster.acceptsMinority).count)
+                clamping: try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority).count)
             limits.note(size: count, of: table.hash, now: .now())
             size = count
         }

@@ -1,7 +1,7 @@
 import HTTPServer
 import NIOCore
 import Ring
-import StorageWire
+package import StorageWire
 
 /// The right to do one thing with an account. Only the `Gate` makes it.
 package struct AccountPermit {
@@ -22,8 +22,7 @@ package struct AccountPermit {
         table = TableTarget(cluster: request.loop.cluster, account: account)
     }
 
-    /// What storage operations run on.
-    package var loop: ProxyLoop { request.loop }
+    var loop: ProxyLoop { request.loop }
 
     /// Whether the requester's own policies let them list or locate a bucket.
     package func shows(_ bucket: [UInt8]) async throws -> Bool {
@@ -43,12 +42,10 @@ package struct AccountPermit {
     package func firstBucketWithLock() async throws -> [UInt8]? {
         var next: [UInt8]? = []
         while let marker = next {
-            let page = try await request.wait {
-                TablePage.read(loop, table, after: marker, limit: 1_000, completion: $0)
-            }.get()
+            let page = try await loop.replicas.page(table, after: marker, limit: 1_000)
             for row in page.rows {
                 try request.checkConnected()
-                let bucket = try await loop.read(
+                let bucket = try await loop.replicas.read(
                     TableTarget(cluster: loop.cluster, account: account, container: row.name))
                 guard bucket.isLive else { continue }
                 if bucket.head?.lock != nil { return row.name }
@@ -61,19 +58,45 @@ package struct AccountPermit {
 
     private func hasLockedVersion(_ bucket: [UInt8]) async throws -> Bool {
         let purge = AccountPurge(loop, account: account)
-        guard try await request.wait({ purge.mayHaveLocks(bucket).assumeIsolated().whenComplete($0) }).get() else {
-            return false
-        }
+        guard try await purge.mayHaveLocks(bucket) else { return false }
         var marker: [UInt8] = []
         while true {
             try request.checkConnected()
-            switch try await request.wait({ purge.scan(bucket, after: marker).assumeIsolated().whenComplete($0) }).get()
-            {
+            switch try await purge.scan(bucket, after: marker) {
             case .more(let next): marker = next
             case .locked: return true
             case .end: return false
             }
         }
+    }
+
+    /// The account as it is now. It may be deleted, or never have been written.
+    package func readState() async throws -> TableState { try await loop.replicas.read(table) }
+
+    /// A page of the listing, with its entries still encoded.
+    package func list(_ query: ListTable) async throws -> ListingPage { try await request.list(table, query) }
+
+    /// Like `list`, for a page that is small enough not to queue behind large listings.
+    package func listUnqueued(_ query: ListTable) async throws -> ListingPage {
+        try await loop.replicas.list(table, query)
+    }
+
+    /// To be called before `update`; see `MetadataCompaction`.
+    package func compactMetadata(_ state: TableState) async throws {
+        try await MetadataCompaction(loop, table).runIfDue(state)
+    }
+
+    /// Sets items of the account, and creates it if necessary. An empty value removes an item.
+    package func update(_ metadata: [ObjectHead.Header]) async throws -> TableChange {
+        // The cached facts of its containers include its quotas.
+        defer { request.gateway.facts.removeAll() }
+        return try await loop.replicas.update(table, creates: true, metadata: metadata)
+    }
+
+    /// Deletes the account, whose contents the reaper removes later.
+    package func delete() async throws {
+        defer { request.gateway.facts.removeAll() }
+        guard case .stored = try await loop.replicas.delete(table) else { throw OperationError(.notFound) }
     }
 
     /// Waits until nobody else changes the account's metadata through this proxy.
@@ -103,6 +126,12 @@ extension ProxyRequest {
     }
 
     func recount(_ table: TableTarget, _ state: TableState) async throws -> TableState {
-        try await wait { TableRecount.run(loop, table, state, waits: head.method == .head, completion: $0) }.get()
+        try await loop.replicas.recount(table, state, waits: head.method == .head)
+    }
+
+    func list(_ table: TableTarget, _ query: ListTable) async throws(OperationError) -> ListingPage {
+        try await loop.replicas.listForClient(
+            table, query, acceptsMinority: table.kind == .container ? loop.cluster.acceptsMinority : nil,
+            reserve: exchange.reserveDocument)
     }
 }

@@ -1,6 +1,6 @@
 import Daemon
 import HTTPServer
-package import NIOCore
+import NIOCore
 import Ring
 package import StorageWire
 
@@ -29,8 +29,7 @@ package struct BucketPermit {
         table = TableTarget(cluster: request.loop.cluster, account: access.account, container: access.bucket ?? [])
     }
 
-    /// What storage operations run on.
-    package var loop: ProxyLoop { request.loop }
+    var loop: ProxyLoop { request.loop }
     package var account: [UInt8] { table.account }
     package var name: [UInt8] { table.container }
     /// Whether the requester acts as the account's owner, or a policy has allowed the action.
@@ -77,7 +76,8 @@ package struct BucketPermit {
     ///
     /// - Parameter acceptsMinority: whether an eventual storage policy may be read from fewer than a majority.
     package func readState(acceptsMinority: Bool = false) async throws -> TableState {
-        let state = try await loop.read(table, acceptsMinority: acceptsMinority ? loop.cluster.acceptsMinority : nil)
+        let state = try await loop.replicas.read(
+            table, acceptsMinority: acceptsMinority ? loop.cluster.acceptsMinority : nil)
         try confirm(state)
         return state
     }
@@ -93,7 +93,15 @@ package struct BucketPermit {
     ///
     /// - Parameter conditions: the listing's values of `s3:prefix` and the like, for the Swift API.
     package func list(_ query: ListTable, conditions: [String: [UInt8]] = [:]) async throws -> ListingPage {
-        let page = try await ListingPage(of: table, query, for: request)
+        try confirmed(try await request.list(table, query), conditions: conditions)
+    }
+
+    /// Like `list`, for a page that is small enough not to queue behind large listings.
+    package func listUnqueued(_ query: ListTable) async throws -> ListingPage {
+        try confirmed(try await loop.replicas.list(table, query, acceptsMinority: loop.cluster.acceptsMinority))
+    }
+
+    private func confirmed(_ page: ListingPage, conditions: [String: [UInt8]] = [:]) throws -> ListingPage {
         try confirm(page.state, conditions: conditions)
         guard page.state.isLive else { throw OperationError(.notFound) }
         return page
@@ -101,10 +109,10 @@ package struct BucketPermit {
 
     /// Which of a key's versions the S3 API calls `null`, for a listing of versions.
     package func nullVersion(of key: [UInt8]) async throws -> VersionChoice {
-        guard let facts, facts.hasVersions, let target = facts.target(key, in: loop.cluster) else {
+        guard let facts, facts.hasVersions, let plan = facts.plan(for: key, in: loop.cluster) else {
             return .unversioned
         }
-        return try await request.wait { NullVersion.find(loop, target, then: $0) }.get()
+        return try await NullVersion(loop, plan).locate() ?? .unversioned
     }
 
     /// The state with the counts that a response may show.
@@ -113,7 +121,30 @@ package struct BucketPermit {
     /// Has the response of the Swift API use the container's settings, such as those for CORS.
     package func useSettings(of head: TableHead) { request.bucket = ContainerFacts(of: table.hash, head: head) }
 
+    /// Whether any object, version or multipart upload has a key that begins with a slash.
+    package func hasKeysWithLeadingSlash() async throws -> Bool { try await loop.hasKeysWithLeadingSlash(in: table) }
+
+    // MARK: The operator's settings
+
+    package var swiftEnforcesPolicies: Bool { loop.swiftEnforcesPolicies }
+    /// The dialect of a new bucket that names none.
+    package var standardDialect: BucketDialect { loop.standardDialect }
+
+    /// The items that give a new bucket a dialect.
+    package func items(for dialect: BucketDialect) -> [ObjectHead.Header] { loop.items(for: dialect) }
+
+    /// How new objects are encrypted, by the bucket's setting or else the operator's.
+    package func defaultEncryption(of head: TableHead) -> Encryption? { loop.defaultEncryption(of: head) }
+
     // MARK: Changing
+
+    /// Fails unless the requester may use the key of this encryption in the bucket's account.
+    package func requireKey(for encryption: Encryption?) async throws(EncryptionProblem) {
+        _ = try await loop.keys.key(for: encryption, in: account, by: request)
+    }
+
+    /// Returns when no proxy relies on settings that it has cached before now.
+    package func waitForCaches() async { await loop.waitForCaches() }
 
     /// Waits until nobody else changes the bucket's metadata through this proxy.
     package func takeTurn() async throws -> MetadataTurns.Turn { try await request.takeTurn(table.hash) }
@@ -172,56 +203,11 @@ package struct BucketPermit {
     package var index: BucketIndex { BucketIndex(request) }
 }
 
-/// A page of an account's or a container's listing, for a client.
-package struct ListingPage {
-    package let state: TableState
-    package let count: Int
-    /// See `ListingEntry.forEach`.
-    package let encodedEntries: ByteBuffer
-
-    init(of table: TableTarget, _ query: ListTable, for request: ProxyRequest) async throws {
-        let loop = request.loop
-        let acceptsMinority = table.kind == .container ? loop.cluster.acceptsMinority : nil
-        let outcome = await request.wait {
-            TableListing.runForClient(
-                loop, table, query, acceptsMinority: acceptsMinority, reserve: request.exchange.reserveDocument,
-                completion: $0)
-        }
-        try self.init(outcome)
-    }
-
-    package init(_ outcome: TableListing.Outcome) throws(StorageFailure) {
-        switch outcome {
-        case .unavailable(let failure): throw failure
-        case .page(let state, let count, let entries):
-            (self.state, self.count, encodedEntries) = (state, count, entries)
-        }
-    }
-
-    package func forEach(_ body: (ListingEntry) -> Void) throws(StorageFailure) {
-        guard ListingEntry.forEach(in: encodedEntries, body) else {
-            throw StorageFailure(.corrupt, "a listing can't be read")
-        }
-    }
-
-    package func entries() throws(StorageFailure) -> [ListingEntry] {
-        var entries: [ListingEntry] = []
-        try forEach { entries.append($0) }
-        return entries
-    }
-}
-
-extension AccountPermit {
-    package func list(_ query: ListTable) async throws -> ListingPage {
-        try await ListingPage(of: table, query, for: request)
-    }
-}
-
 extension ObjectPermit {
     /// The newest row among the key's versions, which may be a delete marker.
     package func newestVersionRow() async throws -> TableRow? {
         let query = ListTable(table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key))
-        let page = try await ListingPage(of: table, query, for: request)
+        let page = try await request.list(table, query)
         guard page.state.isLive else { throw OperationError(.notFound) }
         guard case .row(let row)? = try page.entries().first else { return nil }
         return row

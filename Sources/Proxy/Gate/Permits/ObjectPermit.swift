@@ -1,22 +1,24 @@
 import Access
 import HTTPServer
 import NIOCore
-package import S3Protocol
+import S3Protocol
 package import StorageWire
 
 /// The right to do one thing with one object. Only the `Gate` makes it. Bound to its event loop.
 package final class ObjectPermit {
     package let request: ProxyRequest
-    /// The bucket as it was at the admission; see `BucketAdmission`.
+    /// The bucket as it was at the admission; see `WriteAdmission`.
     package let bucket: ContainerFacts
-    /// The key's replicas, with the encryption, lock, quotas and events that a write obeys.
-    package var target: ObjectTarget
+    /// The key, with the encryption, lock, quotas and events that a write obeys.
+    package let plan: WritePlan
     /// The version that the request names. In the S3 API, `null` is resolved to its id if it has one.
     package private(set) var version: VersionChoice?
     /// Whether the request names the version `null`.
     package let namesNullVersion: Bool
     private var grant: AccessDecision.Grant
     private let acceptsObjectACL: Bool
+    /// Whether a read sees an object that has expired, until it is removed.
+    let opensExpired: Bool
 
     init(
         _ request: ProxyRequest, _ access: AccessRequest, grant: AccessDecision.Grant, bucket: ContainerFacts,
@@ -28,28 +30,23 @@ package final class ObjectPermit {
         self.namesNullVersion = namesNullVersion
         version = access.version
         acceptsObjectACL = access.action.acceptsObjectACL
-        let call = request.call
-        target.bucket = bucket
-        if bucket.quotas != nil, !request.isRead { target.quotaCheck = request.gate.quotaCheck }
-        if access.action.effect == .read, request.opensExpired { target.opensExpired = true }
-        target.isSuspended = bucket.hasVersions && bucket.versioning == .off && call.api == .s3
-        target.replicaOrigin = call.replicaOrigin
-        target.replica = call.replica
-        let isWatched = request.loop.listeners?.watches(target.container, in: target.account) ?? false
-        target.events = bucket.events(by: request.eventOrigin, isWatched: isWatched)
-        target.agent = .client
-        if request.requester.isRecovery {
-            // In a bucket that is open already, a version that returns is neither announced nor sent back.
-            target.events = nil
-            if call.replica?.description.keepsEncryption == true {
-                target.encryption = request.loop.requiredEncryption(in: access.account)
-            }
-        }
-        self.target = consume target
+        opensExpired = access.action.effect == .read && request.opensExpired
+        let (call, loop) = (request.call, request.loop)
+        // In a bucket that is open already, a version that a recovery brings back is neither announced nor sent back.
+        let isRecovery = request.requester.isRecovery
+        let isWatched = loop.listeners?.watches(target.container, in: target.account) ?? false
+        let keepsEncryption = isRecovery && call.replica?.description.keepsEncryption == true
+        plan = WritePlan(
+            target, admittedBy: bucket, isS3: call.api == .s3,
+            encryption: keepsEncryption ? loop.requiredEncryption(in: access.account) : bucket.encryption,
+            quotaCheck: bucket.quotas != nil && !request.isRead ? request.sharedQuotaCheck() : nil,
+            events: isRecovery ? nil : bucket.events(by: request.eventOrigin, isWatched: isWatched),
+            notifiesListeners: !isRecovery, replicaOrigin: call.replicaOrigin, replica: call.replica)
     }
 
-    /// What storage operations run on.
-    package var loop: ProxyLoop { request.loop }
+    /// What storage operations run on. The APIs do not get it, so they reach only what they have a permit for.
+    var loop: ProxyLoop { request.loop }
+    package var target: ObjectTarget { plan.key }
     package var key: [UInt8] { target.object }
     package var name: ObjectName {
         ObjectName(account: target.account, container: target.container, object: target.object)
@@ -95,7 +92,7 @@ package final class ObjectPermit {
 
     /// Looks for the version `null` again, which can move to the other versions during a request. False if it is gone.
     package func relocateNullVersion() async throws -> Bool {
-        guard let found = try await request.wait({ NullVersion.locate(loop, target, then: $0) }).get() else {
+        guard let found = try await NullVersion(loop, plan).locate() else {
             return false
         }
         if case .version = found, !grant.isOwner {
@@ -108,6 +105,11 @@ package final class ObjectPermit {
 
     // MARK: Before a write
 
+    /// Whether this store has no key for that encryption.
+    package func lacksKey(for encryption: Encryption?) -> Bool { loop.keys.lacksKey(for: encryption) }
+
+    package var hasManagedKeys: Bool { loop.keys.hasManagedKeys }
+
     /// Applies quotas to a new object whose length the gate did not know.
     package func reserve(_ length: Int64) async throws {
         try loop.settings?.nameCheck?.refusal(of: name.path).check()
@@ -117,50 +119,22 @@ package final class ObjectPermit {
 
     /// Fails if a quota has no room for so many bytes.
     package func checkRoom(for length: UInt64) async throws {
-        if let check = target.quotaCheck?.value {
-            try await request.wait { check.admit(length, to: bucket, then: $0) }.check()
-        }
+        try await plan.quotaCheck?.admit(length, to: bucket)
         try request.checkConnected()
-    }
-
-    // MARK: Common operations
-
-    /// The object that a replica describes, unless it has expired and the requester may not see that.
-    package func live(_ reply: ObjectReply) -> ObjectHead? {
-        guard let object = try? ObjectHead(decoding: reply.head),
-            !object.isExpired(by: loop.timestamps) || request.opensExpired
-        else { return nil }
-        return object
-    }
-
-    /// Returns once those who subscribe to a change of the object are sure to be notified.
-    package func notify(_ event: NotificationRules.Event) async throws {
-        let subject = EventSource.Subject(version: request.versionID.flatMap { VersionID(parsing: $0) })
-        try await request.wait { target.tell(event, about: subject, loop, then: $0) }.check()
-    }
-
-    /// Has a change replicated to other sites.
-    package func queueForRemotes() async throws {
-        try await request.wait { target.queueForRemotes(loop, then: $0) }.check()
-    }
-}
-
-extension Gate {
-    /// Applies quotas to the uploads of the request.
-    var quotaCheck: NIOLoopBoundBox<QuotaCheck> {
-        let check =
-            request.quotaCheck
-            ?? QuotaCheck.bound(
-                to: request.loop, commits: request.gateway.quotaCommits,
-                ignoresAccount: requester.identity?.isResellerAdmin ?? false)
-        request.quotaCheck = check
-        return check
     }
 }
 
 extension ProxyRequest {
+    /// Applies quotas to all uploads of the request.
+    fileprivate func sharedQuotaCheck() -> QuotaCheck {
+        let ignoresAccount = requester.identity?.isResellerAdmin ?? false
+        let check = quotaCheck ?? QuotaCheck(loop, commits: gateway.quotaCommits, ignoresAccount: ignoresAccount)
+        quotaCheck = check
+        return check
+    }
+
     /// Whether expired objects are shown until they are removed: to owners who ask, where the operator allows it.
-    fileprivate var opensExpired: Bool {
+    var opensExpired: Bool {
         guard loop.settings?.opensExpired == true, grant?.isOwner == true, head.method != .put else { return false }
         return head.value(of: "x-open-expired")?.isTrueValue ?? false
     }

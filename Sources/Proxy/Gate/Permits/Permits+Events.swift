@@ -1,7 +1,7 @@
 import Access
 import HTTPServer
 import NIOCore
-import S3Protocol
+package import S3Protocol
 package import StorageWire
 
 extension ProxyRequest {
@@ -18,34 +18,61 @@ extension ProxyRequest {
 }
 
 extension ObjectPermit {
-    /// Tells listeners that the tags or a lock of the object have changed.
+    private var events: ObjectEvents { ObjectEvents(loop, plan) }
+
+    /// Returns once those who subscribe to a change of the object are sure to be notified.
+    package func notify(_ event: NotificationRules.Event) async throws {
+        try await events.announce(event, about: EventSource.Subject(version: responseVersion))
+    }
+
+    /// Has a change replicated to other sites.
+    package func queueForRemotes() async throws { try await events.queueForRemotes() }
+
+    /// Notifies listeners that the tags or a lock of the object have changed.
     package func publish(change name: LiveEvent.Name, of object: ObjectHead) {
-        guard target.isWatched(loop) else { return }
+        guard events.isWatched else { return }
         var subject = EventSource.Subject(
             ObjectMetadata(contentType: object.contentType), version: responseVersion, md5: object.etag,
             size: object.size)
         subject.metadata = nil
-        target.publish(as: name, subject, at: nil, loop)
+        events.publish(as: name, subject, at: nil)
     }
 
     /// Reports a GET or a HEAD. The read goes on if its event cannot be stored, such as on a full disk.
     func reportRead(etag: [UInt8], size: UInt64?) async {
         let event: NotificationRules.Event = request.head.method == .head ? .headRead : .read
-        guard target.isWatched(loop) || target.events?.hasRule(for: event, key: key) == true else { return }
+        guard events.isWatched || plan.events?.hasRule(for: event, key: key) == true else { return }
         let subject = EventSource.Subject(version: responseVersion, etag: etag, size: size.map { Int64(clamping: $0) })
-        let _: StorageFailure? = await request.wait { target.tell(event, about: subject, attempts: 1, loop, then: $0) }
+        try? await events.announce(event, about: subject, attempts: 1)
     }
 
     private var responseVersion: VersionID? { request.versionID.flatMap { VersionID(parsing: $0) } }
 }
 
 extension BucketPermit {
-    /// Tells listeners that the bucket was created or deleted.
+    /// Notifies listeners that the bucket was created or deleted.
     func publish(_ change: LiveEvent.Name) {
         guard let hub = loop.listeners, hub.wants(change, account: account, bucket: name, key: []) else { return }
         let time = loop.timestamps.next()
         var event = LiveEvent(change, account: account, bucket: name, at: time, date: loop.date(of: time))
-        event.sender = EventSource(nil, request.eventOrigin).sender
+        event.sender = request.eventOrigin.sender
         hub.publish(event)
+    }
+
+    /// Sends S3's test event to a target. Returns why that has not accepted it.
+    package func sendTestEvent(to target: NotificationTargets.Target, at time: Timestamp) async -> String? {
+        let event = EventSource.test(bucket: name, requestID: request.transactionID, at: time.ticks)
+        do throws(EventCourier.Failure) {
+            try await loop.courier.send(event, to: target, on: loop)
+            return nil
+        } catch {
+            return error.reason
+        }
+    }
+
+    /// Checks that a remote bucket can take replicas of this one. Returns its id if it is in another Ringfort.
+    package func checkRemote(_ destination: RemoteDestination) async throws(ReplicationFailure) -> String? {
+        try await RemoteBucket(loop, destination, for: account, in: request.settings?.remotes ?? [:])
+            .check(from: table.hash)
     }
 }

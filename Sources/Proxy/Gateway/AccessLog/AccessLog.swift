@@ -127,62 +127,74 @@ extension Gateway {
         if lost > 0 {
             logger.warning("The buffer is full; dropping bucket access log entries", metadata: ["lines": "\(lost)"])
         }
-        let delivered = EventLoopFuture.andAllComplete(batches.map { deliver($0, loop) }, on: loop.eventLoop)
+        let deliveries = batches.map { batch in loop.future { [self] in await deliver(batch, loop) } }
+        let delivered = EventLoopFuture.andAllComplete(deliveries, on: loop.eventLoop)
         guard all, let journal = accessLog.journal else { return delivered }
         let flushed = loop.eventLoop.makePromise(of: Void.self)
         delivered.whenComplete { _ in journal.flush { flushed.succeed() } }
         return flushed.futureResult
     }
 
-    private func deliver(_ batch: AccessLog.Batch, _ loop: ProxyLoop) -> EventLoopFuture<Void> {
-        let promise = loop.eventLoop.makePromise(of: Void.self)
-        let logging = batch.key.logging
-        func end(_ problem: String?, isFinal: Bool = true) {
-            if isFinal { accessLog.journal?.remove(batch.id) }
-            if let problem {
-                logger.notice(
-                    "The access log of a bucket can't be written",
-                    metadata: [
-                        "bucket": "\(String(decoding: batch.key.bucket, as: UTF8.self))",
-                        "into": "\(String(decoding: logging.bucket, as: UTF8.self))", "reason": "\(problem)",
-                    ])
-            }
-            promise.succeed()
-        }
+    /// Why a log has not been written.
+    private struct Undelivered {
+        let reason: String
+        /// Whether the log is dropped. Otherwise it is tried again.
+        var isFinal = false
+    }
+
+    private func deliver(_ batch: AccessLog.Batch, _ loop: ProxyLoop) async {
         let name = batch.name ?? logName(batch)
         if batch.name == nil { accessLog.journal?.end(batch.id, name: name) }
-        func endOrRetry(_ problem: String?) {
+        let problem = await write(batch, as: name, loop)
+        if problem?.isFinal == false {
             var named = batch
             named.name = name
-            if problem != nil { accessLog.retry(named, now: loop.eventLoop.now) }
-            end(problem, isFinal: problem == nil)
+            accessLog.retry(named, now: loop.eventLoop.now)
+        } else {
+            accessLog.journal?.remove(batch.id)
         }
+        guard let problem else { return }
+        logger.notice(
+            "The access log of a bucket can't be written",
+            metadata: [
+                "bucket": "\(String(decoding: batch.key.bucket, as: UTF8.self))",
+                "into": "\(String(decoding: batch.key.logging.bucket, as: UTF8.self))", "reason": "\(problem.reason)",
+            ])
+    }
+
+    private func write(_ batch: AccessLog.Batch, as name: [UInt8], _ loop: ProxyLoop) async -> Undelivered? {
+        let (key, logging) = (batch.key, batch.key.logging)
         let table = TableTarget(cluster: loop.cluster, account: logging.account, container: logging.bucket)
-        TableRead.run(loop, table) { outcome in
-            if case .unavailable = outcome { return endOrRetry("the bucket cannot be read") }
-            guard case .state(let state) = outcome, state.isLive, let head = state.head else {
-                return end("there is no such bucket")
-            }
-            // Its owner may have thought better of it.
-            guard head.takesLog(logging, ofBucket: batch.key.bucket, account: batch.key.account) else {
-                return end("the bucket does not allow that")
-            }
-            let source = TableTarget(cluster: loop.cluster, account: batch.key.account, container: batch.key.bucket)
-            TableRead.run(loop, source) { outcome in
-                guard case .state(let state) = outcome else { return endOrRetry("the logged bucket cannot be read") }
-                if let logged = state.head, let denial = RuleDenials.denial(toLog: logged, loop) {
-                    return end(denial.text)
-                }
-                ContainerFacts.readForReports(table, head: head, loop) { facts in
-                    guard let facts else { return endOrRetry("the bucket's account cannot be read") }
-                    guard let target = facts.reportTarget(name, loop) else {
-                        return endOrRetry("the storage policy of the bucket is not known")
-                    }
-                    ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: endOrRetry)
-                }
-            }
+        guard let state = try? await loop.replicas.read(table) else {
+            return Undelivered(reason: "the bucket cannot be read")
         }
-        return promise.futureResult
+        guard state.isLive, let head = state.head else {
+            return Undelivered(reason: "there is no such bucket", isFinal: true)
+        }
+        // Its owner may have withdrawn the permission since logging was configured.
+        guard head.takesLog(logging, ofBucket: key.bucket, account: key.account) else {
+            return Undelivered(reason: "the bucket does not allow that", isFinal: true)
+        }
+        let source = TableTarget(cluster: loop.cluster, account: key.account, container: key.bucket)
+        guard let logged = try? await loop.replicas.read(source) else {
+            return Undelivered(reason: "the logged bucket cannot be read")
+        }
+        if let head = logged.head, let denial = RuleDenials.denial(toLog: head, loop) {
+            return Undelivered(reason: denial.text, isFinal: true)
+        }
+        guard let bucket = await ContainerFacts.forReports(table, head: head, loop) else {
+            return Undelivered(reason: "the bucket's account cannot be read")
+        }
+        guard let plan = bucket.reportPlan(name, loop) else {
+            return Undelivered(reason: "the storage policy of the bucket is not known")
+        }
+        do {
+            let metadata = ObjectMetadata(contentType: Array("text/plain".utf8))
+            try await ObjectWrite.put(loop, ByteBuffer(bytes: batch.text), plan, metadata)
+            return nil
+        } catch {
+            return Undelivered(reason: "unavailable(\(error.asFailure))")
+        }
     }
 
     /// Source: Amazon S3 User Guide, "Log object key format".

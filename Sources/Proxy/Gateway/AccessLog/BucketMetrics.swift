@@ -64,8 +64,8 @@ package final class BucketMetrics: Sendable {
     package func refresh(_ loop: ProxyLoop) {
         for bucket in takeDue(capacity: loop.settings?.measuredBuckets ?? 0, now: loop.eventLoop.now) {
             let target = TableTarget(cluster: loop.cluster, account: bucket.account, container: bucket.name)
-            TableRead.run(loop, target) { [self] outcome in
-                guard case .state(let state) = outcome else { return }
+            loop.spawn { [self] in
+                guard let state = try? await loop.replicas.read(target) else { return }
                 buckets.withLock { buckets in
                     if !state.isLive { buckets[target.hash] = nil }
                     buckets[target.hash]?.bytes = UInt64(clamping: state.bytes)

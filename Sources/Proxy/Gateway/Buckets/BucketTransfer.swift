@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import StorageWire
 
 /// Gives a bucket to another account. An object's place follows from its account, so every object is copied.
@@ -58,23 +58,15 @@ package final class BucketTransfer {
         target = TableTarget(cluster: loop.cluster, account: to, container: bucket)
     }
 
-    /// Fails with a `StorageFailure`, after which it can be run again.
-    package func start(_ mode: Mode) -> EventLoopFuture<Report> {
-        let promise = loop.eventLoop.makePromise(of: Report.self)
-        loop.executor.spawn { [self] in
-            do {
-                try await run(mode)
-                report.losses += foreignLinks
-                if mode != .check, report.obstacles.isEmpty { await TransferJournal(loop).remove(entry) }
-                promise.succeed(report)
-            } catch {
-                promise.fail(error)
-            }
-        }
-        return promise.futureResult
+    /// After an error it can be run again.
+    package func run(_ mode: Mode) async throws(OperationError) -> Report {
+        try await advance(mode)
+        report.losses += foreignLinks
+        if mode != .check, report.obstacles.isEmpty { await TransferJournal(loop).remove(entry) }
+        return report
     }
 
-    private func run(_ mode: Mode) async throws {
+    private func advance(_ mode: Mode) async throws(OperationError) {
         guard source.account != target.account else { return refuse("It belongs to that account already.") }
         guard let old = try await head(of: source) else {
             // The old owner was removed during the copy, so that is all that is left.
@@ -118,7 +110,7 @@ package final class BucketTransfer {
             if mark == nil { obstacles += try await surroundings.exceededQuotas(of: target.account) }
             report.obstacles += obstacles
             guard mode == .run, report.obstacles.isEmpty else { return }
-            guard try await wait(AccountPurge(loop, account: source.account).isolate(source.container)) else {
+            guard try await AccountPurge(loop, account: source.account).isolate(source.container) else {
                 return refuse("Its replication or sync has only just ended: wait a minute.")
             }
             try await TransferJournal(loop).add(entry, policy: old.policy)
@@ -131,7 +123,7 @@ package final class BucketTransfer {
     private func refuse(_ reason: String) { report.obstacles = [reason] }
 
     /// This and `finish` each mark their bucket as `left` before they look at the other, so both never delete at once.
-    private func cancel(copy: TableHead?) async throws {
+    private func cancel(copy: TableHead?) async throws(OperationError) {
         if let copy {
             try await set([TransferMark.left(source.account).header], of: target)
             guard let old = try await head(of: source), TransferMark(of: old) != .left(target.account) else {
@@ -143,15 +135,15 @@ package final class BucketTransfer {
             try await delete(target, copy)
         }
         try await set([TransferMark.removal], of: source)
-        await pause()
+        await loop.sleep(cacheTime)
         report.isFrozen = false
     }
 
     // MARK: Copying
 
-    private func copy(policy: UInt8) async throws {
+    private func copy(policy: UInt8) async throws(OperationError) {
         let keepsTimes = try await create(policy: policy)
-        await pause()
+        await loop.sleep(cacheTime)
         for _ in 0..<Self.maxPasses {
             guard let old = try await head(of: source), TransferMark(of: old) == .leaving(target.account) else {
                 return refuse("The transfer was cancelled.")
@@ -165,41 +157,42 @@ package final class BucketTransfer {
             guard TransferMark(of: try await head(of: source)) == .leaving(target.account),
                 TransferMark(of: try await head(of: target)) == .arriving(source.account)
             else { return refuse("The transfer was cancelled.") }
-            guard hasCurrentRings() else { throw StorageFailure(.busy, "the cluster's devices have changed") }
+            guard hasCurrentRings() else {
+                throw OperationError(StorageFailure(.busy, "the cluster's devices have changed"))
+            }
             try await set(plan.settings, of: target)
             try await set([TransferMark.left(target.account).header], of: source)
             return try await finish(old)
         }
-        throw StorageFailure(.busy, "the bucket keeps changing, or its listing needs `ringfort bucket repair`")
+        throw OperationError(
+            StorageFailure(.busy, "the bucket keeps changing, or its listing needs `ringfort bucket repair`"))
     }
 
     /// Returns whether the account never had a bucket of this name, whose deletion would be newer than the objects.
-    private func create(policy: UInt8) async throws -> Bool {
+    private func create(policy: UInt8) async throws(OperationError) -> Bool {
         let account = TableTarget(cluster: loop.cluster, account: target.account)
-        if try await !loop.read(account).isLive {
-            try await change {
-                TableChanges.update(
-                    loop, account, creates: true, policy: UpdateTable.anyPolicy, metadata: [], completion: $0)
-            }
+        if try await !loop.replicas.read(account).isLive {
+            try await requireStored(loop.replicas.update(account, creates: true, metadata: []))
         }
-        let state = try await loop.read(target)
+        let state = try await loop.replicas.read(target)
         let mark = TransferMark.arriving(source.account)
-        guard !state.isLive || TransferMark(of: state.head) == mark else { throw StorageFailure.contended }
-        try await change {
-            ContainerChanges.put(loop, target, policy: policy, metadata: [mark.header], state: state, completion: $0)
-        }
+        guard !state.isLive || TransferMark(of: state.head) == mark else { throw .contended }
+        try await requireStored(
+            ContainerChanges(loop, target).put(policy: policy, metadata: [mark.header], state: state))
         return state.head?.deleted ?? .never == .never
     }
 
     /// Looks at every object, and returns how many it has copied or has not found.
     ///
     /// - Parameter keepsTimes: `nil` to copy nothing.
-    private func pass(over old: TableHead, keepsTimes: Bool?) async throws -> (TransferPlan, copied: Int) {
+    private func pass(over old: TableHead, keepsTimes: Bool?) async throws(OperationError) -> (
+        TransferPlan, copied: Int
+    ) {
         var plan = TransferPlan(old, requiresEncryption: requiresEncryption)
         var copied = 0
         (report.objects, report.bytes) = (0, 0)
         // Swift 6.2 would run a local function off the event loop.
-        let visit: (TableRow) async throws -> Void = { [self] row in
+        let visit: (TableRow) async throws(OperationError) -> Void = { [self] row async throws(OperationError) in
             guard plan.takes(rowNamed: row.name) else { return }
             guard let object = try await TransferredObject(loop, place(row.name, in: source, row.policy)) else {
                 if !row.isPending { copied += 1 }
@@ -222,10 +215,12 @@ package final class BucketTransfer {
                 let query = ListTable(
                     table: source.address(0), limit: Self.pageSize, marker: after,
                     prefix: isMarks ? UploadName.completed : [])
-                let page = try await loop.executor.wait { TablePage.read(loop, source, query, completion: $0) }.get()
-                guard page.state.isLive else { throw StorageFailure(.busy, "the bucket has gone") }
+                let page = try await loop.replicas.page(source, query)
+                guard page.state.isLive else { throw OperationError(StorageFailure(.busy, "the bucket has gone")) }
                 let rows = page.rows.filter { $0.name.starts(with: UploadName.completed) == isMarks }
-                try await loop.executor.forEach(rows.count, width: Self.width) { try await visit(rows[$0]) }
+                try await loop.executor.forEach(rows.count, width: Self.width) { index async throws(OperationError) in
+                    try await visit(rows[index])
+                }
                 if keepsTimes != nil { onProgress(report) }
                 marker = page.next
             }
@@ -234,16 +229,16 @@ package final class BucketTransfer {
         return (plan, copied)
     }
 
-    private func place(_ name: [UInt8], in table: TableTarget, _ policy: UInt8) throws -> ObjectTarget {
+    private func place(_ name: [UInt8], in table: TableTarget, _ policy: UInt8) throws(OperationError) -> ObjectTarget {
         let place = ObjectTarget(
             cluster: loop.cluster, policy: policy, account: table.account, container: table.container, object: name)
-        guard let place else { throw StorageFailure.unknownPolicy }
+        guard let place else { throw OperationError(StorageFailure.unknownPolicy) }
         return place
     }
 
     // MARK: Finishing
 
-    private func finish(_ old: TableHead) async throws {
+    private func finish(_ old: TableHead) async throws(OperationError) {
         guard let new = try await head(of: target) else { return refuse(Self.lostCopy) }
         let mark = TransferMark(of: new)
         guard mark != .left(source.account) else {
@@ -252,72 +247,58 @@ package final class BucketTransfer {
         }
         try await moveName()
         if mark == .arriving(source.account) { try await set([TransferMark.removal], of: target) }
-        try await WaitingEvent.moveOut(of: source, loop)
+        try await EventQueue.moveOut(of: source, loop)
         try await delete(source, old)
-        await pause()
+        await loop.sleep(cacheTime)
         report.isFrozen = false
     }
 
     /// In the S3 API, if the old owner has it there.
-    private func moveName() async throws {
+    private func moveName() async throws(OperationError) {
         let names = TableTarget(cluster: loop.cluster, account: LeftSegments.account, container: BucketIndex.container)
         guard S3BucketName.isValid(source.container), let index = try await head(of: names) else { return }
         let entry = try place(source.container, in: names, index.policy)
-        guard try await loop.find(entry)?.head.item(BucketIndex.owner) == source.account else { return }
+        guard try await loop.records.find(entry)?.head.item(BucketIndex.owner) == source.account else { return }
         let metadata = ObjectMetadata(
             contentType: Array("application/json".utf8),
             items: [MetadataItem(name: BucketIndex.owner, value: target.account)])
-        let failure: StorageFailure? = await loop.executor.wait { EmptyObject.write(loop, entry, metadata, then: $0) }
-        try failure.check()
+        _ = try await loop.records.putEmpty(at: entry, metadata)
     }
 
-    private func delete(_ table: TableTarget, _ known: TableHead) async throws {
+    private func delete(_ table: TableTarget, _ known: TableHead) async throws(OperationError) {
         let purge = AccountPurge(loop, account: table.account)
         let row = TableRow(container: known, bytes: 0, count: 0, lastChange: known.put)
         var (marker, rounds): ([UInt8], Int) = ([], 0)
         while rounds < 2 * Self.maxPasses {
-            switch try await wait(purge.empty(row, after: marker)) {
+            switch try await purge.empty(row, after: marker) {
             case .more(let next): marker = next
-            case .locked(let lock): throw StorageFailure(.refused, "a version of \(lock.key) is locked")
+            case .locked(let lock): throw OperationError(StorageFailure(.refused, "a version of \(lock.key) is locked"))
             case .end:
                 guard try await head(of: table) != nil else { return }
                 marker = []
-                await pause()
+                await loop.sleep(cacheTime)
             }
             if marker.isEmpty { rounds += 1 }
         }
-        throw StorageFailure(.busy, "the bucket does not become empty")
+        throw OperationError(StorageFailure(.busy, "the bucket does not become empty"))
     }
 
     // MARK: Tables
 
-    private func head(of table: TableTarget) async throws -> TableHead? {
-        let state = try await loop.read(table)
+    private func head(of table: TableTarget) async throws(OperationError) -> TableHead? {
+        let state = try await loop.replicas.read(table)
         return state.isLive ? state.head : nil
     }
 
-    private func set(_ items: [ObjectHead.Header], of table: TableTarget) async throws {
+    private func set(_ items: [ObjectHead.Header], of table: TableTarget) async throws(OperationError) {
         guard !items.isEmpty else { return }
-        let state = try await loop.read(table)
-        try await change { ContainerChanges.post(loop, table, metadata: items, state: state, completion: $0) }
+        let state = try await loop.replicas.read(table)
+        try await requireStored(ContainerChanges(loop, table).post(metadata: items, state: state))
     }
 
-    private func change(_ start: (@escaping (TableChanges.Outcome) -> Void) -> Void) async throws {
-        switch await loop.executor.wait(start) {
-        case .stored: return
-        case .unavailable(let failure): throw failure
-        case .missing, .deleted, .notEmpty, .policyConflict:
-            throw StorageFailure(.refused, "an account or a bucket has been deleted or replaced")
+    private func requireStored(_ change: TableChange) throws(OperationError) {
+        guard case .stored = change else {
+            throw OperationError(StorageFailure(.refused, "an account or a bucket has been deleted or replaced"))
         }
-    }
-
-    private func wait<Value: Sendable>(_ future: EventLoopFuture<Value>) async throws -> Value {
-        let result: Result<Value, any Error> = await loop.executor.wait { future.assumeIsolated().whenComplete($0) }
-        return try result.get()
-    }
-
-    private func pause() async {
-        await loop.executor.wait(until: { then in _ = loop.eventLoop.assumeIsolated().scheduleTask(in: cacheTime, then)
-        })
     }
 }

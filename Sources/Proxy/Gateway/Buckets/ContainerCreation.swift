@@ -34,8 +34,8 @@ struct ContainerCreation {
     }
 
     func update(_ metadata: [ObjectHead.Header], after state: TableState) async throws {
-        _ = try finish(
-            await request.wait { ContainerChanges.post(loop, table, metadata: metadata, state: state, completion: $0) })
+        defer { forgetCachedFacts() }
+        _ = try isNew(after: try await ContainerChanges(loop, table).post(metadata: metadata, state: state))
     }
 
     /// A container that the store keeps for itself, which is created when it is first needed.
@@ -43,7 +43,7 @@ struct ContainerCreation {
         let (account, lookup) = (LeftSegments.account, request.gate.lookup)
         if let facts = try await lookup.container(name, in: account) { return facts }
         let table = TableTarget(cluster: request.loop.cluster, account: account, container: name)
-        let state = try await request.loop.read(table)
+        let state = try await request.loop.replicas.read(table)
         // It is never deleted, and the first storage policy is never removed.
         let policy = state.isLive ? UpdateTable.anyPolicy : 0
         _ = try await ContainerCreation(request, table).create(policy: policy, metadata: [], after: state)
@@ -53,15 +53,9 @@ struct ContainerCreation {
 
     private func createAccount() async throws {
         let account = TableTarget(cluster: loop.cluster, account: table.account)
-        guard try await !loop.read(account).isLive else { return }
-        let outcome = await request.wait {
-            TableChanges.update(
-                loop, account, creates: true, policy: UpdateTable.anyPolicy, metadata: [], completion: $0)
-        }
-        switch outcome {
-        case .stored: break
-        case .deleted, .missing, .notEmpty, .policyConflict: throw OperationError(.notFound)
-        case .unavailable(let failure): throw failure
+        guard try await !loop.replicas.read(account).isLive else { return }
+        guard case .stored = try await loop.replicas.update(account, creates: true, metadata: []) else {
+            throw OperationError(.notFound)
         }
     }
 
@@ -69,27 +63,29 @@ struct ContainerCreation {
     private func put(_ policy: UInt8, _ metadata: [ObjectHead.Header], _ state: TableState, acceptsOtherPolicy: Bool)
         async throws -> Bool
     {
-        let outcome = await request.wait {
-            ContainerChanges.put(loop, table, policy: policy, metadata: metadata, state: state, completion: $0)
+        defer { forgetCachedFacts() }
+        let changes = ContainerChanges(loop, table)
+        var change = try await changes.put(policy: policy, metadata: metadata, state: state)
+        if case .policyConflict(let existing) = change, acceptsOtherPolicy {
+            change = try await changes.put(policy: existing, metadata: metadata, state: state)
         }
-        if case .policyConflict(let existing) = outcome, acceptsOtherPolicy {
-            return try await put(existing, metadata, state, acceptsOtherPolicy: false)
-        }
-        return try finish(outcome)
+        return try isNew(after: change)
     }
 
-    /// Returns whether the container is new.
-    private func finish(_ outcome: TableChanges.Outcome) throws -> Bool {
+    /// Also after a failure, because some replicas may have the change.
+    private func forgetCachedFacts() {
         request.gateway.facts.remove(table.hash)
         for heir in SegmentEncryption.containers(of: table.container) {
             request.gateway.facts.remove(loop.hash(account: table.account, container: heir))
         }
-        switch outcome {
+    }
+
+    private func isNew(after change: TableChange) throws(OperationError) -> Bool {
+        switch change {
         case .stored(_, let isNew): return isNew
         case .policyConflict(let existing):
             throw OperationError(.conflict, "Container has storage policy '\(loop.cluster.policyName(existing))'")
         case .missing, .deleted, .notEmpty: throw OperationError(.notFound)
-        case .unavailable(let failure): throw failure
         }
     }
 }

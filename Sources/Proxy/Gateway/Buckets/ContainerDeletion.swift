@@ -29,9 +29,9 @@ final class ContainerDeletion {
                 attempts += 1
                 if try await attempt() { return }
             }
-            throw StorageFailure(.busy, "the deletion was too slow")
+            throw OperationError(StorageFailure(.busy, "the deletion was too slow"))
         } catch {
-            if let closure { await request.wait(until: { BucketClosure.reopen(loop, table, closure.time, then: $0) }) }
+            if let closure { await BucketClosure(loop, table).reopen(closure.time) }
             throw error
         }
     }
@@ -42,7 +42,7 @@ final class ContainerDeletion {
         // The writes to an eventual container do not ask a majority whether it is closed.
         if !loop.cluster.isEventual(head.policy) {
             if let other = head.closure, other != closure?.time {
-                _ = try await request.wait { BucketClosure.awaitEnd(loop, table, then: $0) }.get()
+                _ = try await BucketClosure(loop, table).awaitEnd()
                 return false
             }
             try await close()
@@ -54,7 +54,7 @@ final class ContainerDeletion {
     /// Fails if the container has an object, a version or a delete marker.
     private func listPending() async throws -> (head: TableHead, rows: [TableRow]) {
         let query = ListTable(table: table.address(0), limit: Self.page, marker: UploadName.end)
-        let page = try await request.wait { TablePage.read(loop, table, query, completion: $0) }.get()
+        let page = try await loop.replicas.page(table, query)
         guard page.state.isLive, let head = page.state.head else { throw gone() }
         try permit.confirm(page.state)
         guard page.rows.allSatisfy(\.isPending) else { throw OperationError(.conflict) }
@@ -63,12 +63,15 @@ final class ContainerDeletion {
 
     private func close() async throws {
         let began = loop.eventLoop.now
-        let result = await request.wait { BucketClosure.close(loop, table, then: $0) }
-        request.gateway.facts.remove(table.hash)
-        // Deleting is how the owner makes room, and no write can succeed meanwhile.
-        if case .failure(let failure) = result, failure.reason == .full { return }
-        guard let time = try result.get() else { throw gone() }
-        closure = (time, began)
+        do throws(OperationError) {
+            defer { request.gateway.facts.remove(table.hash) }
+            guard let time = try await BucketClosure(loop, table).close() else { throw gone() }
+            closure = (time, began)
+        } catch {
+            // Deleting is how the owner makes room, and no write can succeed meanwhile.
+            guard error.failure?.reason == .full else { throw error }
+            return
+        }
         await loop.waitForCaches()
     }
 
@@ -76,8 +79,7 @@ final class ContainerDeletion {
         while case let (head, rows) = try await listPending(), !rows.isEmpty {
             let bucket = ContainerFacts(of: table.hash, head: head)
             for row in rows {
-                let isGone = try await request.wait { PendingVersion.settle(row, in: bucket, loop, then: $0) }.get()
-                guard isGone else { throw OperationError(.conflict) }
+                guard try await VersionedKey.settle(row, in: bucket, loop) else { throw OperationError(.conflict) }
             }
         }
     }
@@ -91,9 +93,14 @@ final class ContainerDeletion {
             hasLapsed = isOverdue || closure.map { head.closure != $0.time } ?? false
             return !hasLapsed
         }
-        let outcome = await request.wait { ContainerChanges.remove(loop, table, if: isClosed, completion: $0) }
+        let change: TableChange
+        do { change = try await ContainerChanges(loop, table).remove(if: isClosed) } catch {
+            // It stays closed, because some replicas may have the deletion. The next write undoes both.
+            closure = nil
+            throw error
+        }
         guard !hasLapsed else { return false }
-        switch outcome {
+        switch change {
         case .stored: return true
         case .missing, .deleted: throw gone()
         case .notEmpty where clearsUploads:
@@ -102,10 +109,6 @@ final class ContainerDeletion {
             if deletedAny { attempts = 0 }
             return false
         case .notEmpty, .policyConflict: throw OperationError(.conflict)
-        case .unavailable(let failure):
-            // It stays closed, because some replicas may have the deletion. The next write undoes both.
-            closure = nil
-            throw failure
         }
     }
 

@@ -9,9 +9,9 @@ struct TransferSurroundings {
 
     private static let (pageSize, width, maxObstacles) = (1000, 32, 20)
 
-    func exceededQuotas(of owner: [UInt8]) async throws -> [String] {
-        let bucket = try await loop.read(source)
-        let account = try await loop.read(TableTarget(cluster: loop.cluster, account: owner))
+    func exceededQuotas(of owner: [UInt8]) async throws(OperationError) -> [String] {
+        let bucket = try await loop.replicas.read(source)
+        let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: owner))
         guard let head = bucket.head else { return [] }
         let policy = loop.cluster.policies.first { $0.index == head.policy }?.name ?? ""
         let quotas = Quotas(container: head, account: account.head, policy: policy)
@@ -35,11 +35,12 @@ struct TransferSurroundings {
     /// The access logs and symlinks of other accounts that lead to the bucket. Lists all the given buckets.
     ///
     /// Anyone can make a symlink to it, so those are only named, and prevent nothing.
-    func references(from buckets: [TableTarget]) async throws -> (obstacles: [String], losses: [String]) {
-        guard let own = try await loop.read(source).head else { return ([], []) }
+    func references(from buckets: [TableTarget]) async throws(OperationError) -> (obstacles: [String], losses: [String])
+    {
+        guard let own = try await loop.replicas.read(source).head else { return ([], []) }
         var (obstacles, losses) = ([String](), [String]())
         for table in buckets where table.account != source.account {
-            let state = try await loop.read(table)
+            let state = try await loop.replicas.read(table)
             guard state.isLive, let head = state.head else { continue }
             let name = String(decoding: table.account + [UInt8(ascii: "/")] + table.container, as: UTF8.self)
             if let logging = head.logging, logging.account == source.account, logging.bucket == source.container,
@@ -59,9 +60,10 @@ struct TransferSurroundings {
     /// What would lose its bytes. Lists all other buckets of the old owner.
     ///
     /// - Parameter time: of an earlier search. Objects with bytes that have not changed since then are skipped.
-    func dependents(since time: Timestamp) async throws -> [String] {
+    func dependents(since time: Timestamp) async throws(OperationError) -> [String] {
         var found: [String] = []
-        try await forEachPage(of: TableTarget(cluster: loop.cluster, account: source.account)) { buckets in
+        try await forEachPage(of: TableTarget(cluster: loop.cluster, account: source.account)) {
+            buckets async throws(OperationError) in
             for bucket in buckets where bucket.name != source.container && found.count < Self.maxObstacles {
                 if let reason = try await dependence(of: bucket.name, since: time) { found.append(reason) }
             }
@@ -69,9 +71,9 @@ struct TransferSurroundings {
         return found
     }
 
-    private func dependence(of bucket: [UInt8], since time: Timestamp) async throws -> String? {
+    private func dependence(of bucket: [UInt8], since time: Timestamp) async throws(OperationError) -> String? {
         let table = TableTarget(cluster: loop.cluster, account: source.account, container: bucket)
-        let (state, name) = (try await loop.read(table), String(decoding: bucket, as: UTF8.self))
+        let (state, name) = (try await loop.replicas.read(table), String(decoding: bucket, as: UTF8.self))
         guard state.isLive, let head = state.head else { return nil }
         if case .archived(let archive, _) = Versioning(head), archive == source.container {
             return "It holds the old versions of \(name)."
@@ -83,13 +85,13 @@ struct TransferSurroundings {
             return "It gets the access logs of \(name)."
         }
         var dependent: [UInt8]?
-        try await forEachPage(of: table) { rows in
+        try await forEachPage(of: table) { rows async throws(OperationError) in
             let candidates = dependent == nil ? rows.filter { Self.mayRefer($0, since: time) } : []
-            try await loop.executor.forEach(candidates.count, width: Self.width) { index in
+            try await loop.executor.forEach(candidates.count, width: Self.width) { index async throws(OperationError) in
                 let place = ObjectTarget(
                     cluster: loop.cluster, policy: candidates[index].policy, account: source.account, container: bucket,
                     object: candidates[index].name)
-                guard let place else { throw StorageFailure.unknownPolicy }
+                guard let place else { throw OperationError(StorageFailure.unknownPolicy) }
                 guard let object = try await TransferredObject(loop, place), !object.isExpired else { return }
                 if try await refersHere(object) { dependent = object.head.clientName }
             }
@@ -101,30 +103,30 @@ struct TransferSurroundings {
 
     /// A listing does not show dynamic large objects, so any object may be one. Nearly all of them are empty.
     private static func mayRefer(_ row: TableRow, since time: Timestamp) -> Bool {
-        guard !row.name.starts(with: [0, 0]), let type = row.storedType, type.version == nil else { return false }
-        return type.whole.map { $0.upload == nil } ?? (type.link != nil || row.bytes == 0 || row.timestamp >= time)
+        guard !row.name.starts(with: [0, 0]), let type = row.storedType, type.pointer == nil else { return false }
+        return type.manifest.map { $0.upload == nil } ?? (type.link != nil || row.bytes == 0 || row.timestamp >= time)
     }
 
     private func isHere(_ path: [UInt8]) -> Bool {
         PercentEncoding.decoded(path).starts(with: source.container + [UInt8(ascii: "/")])
     }
 
-    private func leadsHere(_ link: StoredType.Link, from account: [UInt8]) -> Bool {
+    private func leadsHere(_ link: ObjectKind.Link, from account: [UInt8]) -> Bool {
         (link.account.map { PercentEncoding.decoded($0) } ?? account) == source.account && isHere(link.path)
     }
 
-    private func refersHere(_ object: TransferredObject) async throws -> Bool {
+    private func refersHere(_ object: TransferredObject) async throws(OperationError) -> Bool {
         if let link = object.head.link { return leadsHere(link, from: source.account) }
         if let manifest = object.head.dynamicManifest, isHere(manifest) { return true }
         return try await object.segments().contains { $0.container == source.container }
     }
 
-    private func forEachPage(of table: TableTarget, _ visit: ([TableRow]) async throws -> Void) async throws {
+    private func forEachPage(of table: TableTarget, _ visit: ([TableRow]) async throws(OperationError) -> Void)
+        async throws(OperationError)
+    {
         var marker: [UInt8]? = []
         while let after = marker {
-            let page = try await loop.executor.wait {
-                TablePage.read(loop, table, after: after, limit: Self.pageSize, completion: $0)
-            }.get()
+            let page = try await loop.replicas.page(table, after: after, limit: Self.pageSize)
             try await visit(page.rows)
             marker = page.next
         }

@@ -10,26 +10,24 @@ struct TransferredObject {
     let head: ObjectHead
 
     /// `nil` if it is gone.
-    init?(_ loop: ProxyLoop, _ source: ObjectTarget) async throws {
-        guard let (reply, head) = try await Self.find(loop, source) else { return nil }
+    init?(_ loop: ProxyLoop, _ source: ObjectTarget) async throws(OperationError) {
+        guard let record = try await Self.find(loop, source) else { return nil }
         self.loop = loop
         self.source = source
-        self.reply = reply
-        self.head = head
+        reply = record.reply
+        head = record.head
     }
 
     /// An expired pointer is still needed, because it says that its key has no current version.
     var isExpired: Bool { head.currentVersion == nil && head.isExpired(by: loop.timestamps) }
 
     /// Of a static large object or a multipart upload.
-    func segments() async throws -> [SegmentObject] {
+    func segments() async throws(OperationError) -> [SegmentObject] {
         guard head.isStaticManifest else { return [] }
-        let (read, found) = try await Self.open(loop, source, wanted: .body)
-        defer { read.end() }
-        guard let found else { return [] }
-        let bytes: ByteBuffer? = await loop.executor.wait { then in read.gather(found) { then($0) } }
+        guard let stored = try await loop.records.open(source, newest: true) else { return [] }
+        let bytes = await stored.readAll()
         guard let bytes, let segments = LeftSegments.objects(in: Array(bytes.readableBytesView)) else {
-            throw StorageFailure(.corrupt, "a manifest cannot be read")
+            throw OperationError(StorageFailure(.corrupt, "a manifest cannot be read"))
         }
         return segments
     }
@@ -37,21 +35,21 @@ struct TransferredObject {
     /// Returns false if the copy was there already.
     ///
     /// - Parameter keepsTime: whether to try the original's timestamp, which an earlier deletion there may forbid.
-    func copy(as wanted: ObjectHead, to target: ObjectTarget, keepsTime: Bool) async throws -> Bool {
+    func copy(as wanted: ObjectHead, to target: ObjectTarget, keepsTime: Bool) async throws(OperationError) -> Bool {
         if let present = try await Self.find(loop, target), Self.timeless(present.head) == Self.timeless(wanted) {
             return false
         }
         if keepsTime, try await write(dated(wanted, isRedated: false), to: target, at: reply.timestamp) { return true }
         guard try await write(dated(wanted, isRedated: true), to: target, at: nil) else {
-            throw StorageFailure.contended
+            throw .contended
         }
         return true
     }
 
     /// Notes the times that S3 shows, and from which the id of a `null` version follows.
     private func dated(_ wanted: ObjectHead, isRedated: Bool) -> ObjectHead {
-        var (copy, type) = (wanted, StoredType(wanted.contentType))
-        let original = type
+        let original = wanted.storedType
+        var type = original
         // The types of parts and of delete markers are compared as a whole.
         guard !head.object.starts(with: [0, 0]), !type.visible.starts(with: "application/x-deleted".utf8) else {
             return wanted
@@ -59,87 +57,48 @@ struct TransferredObject {
         if head.object.first != 0, head.currentVersion == nil,
             isRedated || reply.dataTimestamp.ticks != reply.timestamp.ticks
         {
-            type.written = type.written ?? reply.dataTimestamp
+            type = type.with(written: type.written ?? reply.dataTimestamp)
         }
-        if isRedated { type.modified = type.modified ?? reply.timestamp }
-        if type != original { copy.contentType = type.bytes }
-        return copy
+        if isRedated { type = type.unmodified(since: reply.timestamp) }
+        return type == original ? wanted : wanted.with(type: type)
     }
 
     private static func timeless(_ head: ObjectHead) -> ObjectHead {
-        var (head, type) = (head, StoredType(head.contentType))
-        (type.modified, type.written) = (nil, nil)
-        head.contentType = type.bytes
-        return head
+        head.with(type: head.storedType.with(modified: nil).with(written: nil))
     }
 
     /// Returns false if something newer than `time` is there.
-    private func write(_ copy: ObjectHead, to target: ObjectTarget, at time: Timestamp?) async throws -> Bool {
+    private func write(_ copy: ObjectHead, to target: ObjectTarget, at time: Timestamp?) async throws(OperationError)
+        -> Bool
+    {
         // The bytes of an object in another storage class are in a part, which has a row of its own.
-        let hasBody = StoredType(head.contentType).body == nil
-        let (read, found) = try await Self.open(loop, source, wanted: hasBody ? .body : .head)
-        defer { read.end() }
-        // It has changed, so the next pass looks at it again.
-        guard let found, found.timestamp == reply.timestamp else { return true }
-        let (size, isChecked) = (hasBody ? head.size : 0, hasBody && head.bodyLock == nil)
-        var held: ObjectUpload?
-        defer { held?.cancel() }
-        let outcome: ObjectUpload.Outcome = await loop.executor.wait { then in
-            let upload = ObjectUpload(
-                loop, target: target, expectedLength: size,
-                seal: { etag, length in length == size && (!isChecked || etag == copy.etag) ? copy : nil },
-                completion: then)
-            held = upload
-            upload.timestamp = time
-            guard size > 0, found.body == nil else {
-                if size > 0, let body = found.body { upload.write(body) }
-                return upload.finish()
-            }
-            let body = read.pull(
-                0..<size, of: found, onChunk: { upload.write($0) },
-                onEnd: { isWhole in
-                    isWhole ? upload.finish() : then(.unavailable(StorageFailure(.unreachable, "no sound replica")))
-                })
-            upload.onPause = { if $0 { body.pause() } else { body.resume() } }
-            body.resume()
+        let hasBody = head.storedType.body == nil
+        // If the object has changed, the next pass looks at it again.
+        guard let stored = try await loop.records.open(source, wantsBody: hasBody, newest: true),
+            stored.reply.timestamp == reply.timestamp
+        else { return true }
+        let size = hasBody ? head.size : 0
+        let upload = ObjectUpload(loop, to: target, length: size)
+        if size > 0 { try await stored.copy(into: upload) }
+        let body = try await upload.finish()
+        // The ETag of an encrypted object is not that of its stored bytes.
+        guard body.size == size, !hasBody || head.bodyLock != nil || body.etag == copy.etag else {
+            throw OperationError(StorageFailure(.corrupt, "a copy has other bytes than its original"))
         }
-        switch outcome {
-        case .stored: return true
-        case .conditionFailed: return false
-        case .refused: throw StorageFailure(.corrupt, "a copy has other bytes than its original")
-        case .unavailable(let failure): throw failure
+        do {
+            _ = try await loop.records.commit(upload, copy, at: time.map { .exactly($0) } ?? .now)
+            return true
+        } catch {
+            guard error.kind == .superseded else { throw error }
+            return false
         }
     }
 
-    private static func find(_ loop: ProxyLoop, _ target: ObjectTarget) async throws
-        -> (reply: ObjectReply, head: ObjectHead)?
-    {
-        let (read, reply) = try await open(loop, target, wanted: .head)
-        read.end()
-        guard let reply else { return nil }
-        guard let head = try? ObjectHead(decoding: reply.head) else {
-            throw StorageFailure(.corrupt, "the head of an object is invalid")
+    private static func find(_ loop: ProxyLoop, _ target: ObjectTarget) async throws(OperationError) -> ObjectRecord? {
+        let found = try await loop.records.lookUp(target, newest: true)
+        guard found.stored != nil || found.reply == nil else {
+            throw OperationError(StorageFailure(.corrupt, "the head of an object is invalid"))
         }
-        return (reply, head)
-    }
-
-    /// The caller ends the read.
-    private static func open(_ loop: ProxyLoop, _ target: ObjectTarget, wanted: ReadObject.Wanted) async throws
-        -> (ObjectRead, ObjectReply?)
-    {
-        var started: ObjectRead?
-        let outcome: ObjectRead.Outcome = await loop.executor.wait { then in
-            let read = ObjectRead(loop, target: target, wanted: wanted, newest: true, completion: then)
-            started = read
-            read.start()
-        }
-        guard let read = started else { throw StorageFailure.contended }
-        switch outcome {
-        case .found(let reply): return (read, reply)
-        case .notFound: return (read, nil)
-        case .unavailable(let failure):
-            read.end()
-            throw failure
-        }
+        return found.stored
     }
 }

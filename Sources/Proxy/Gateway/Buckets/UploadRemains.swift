@@ -33,7 +33,7 @@ struct UploadRemains {
     func remove() async throws -> Progress {
         var deletedAny = false
         try await expectNoObjects()
-        try await WaitingEvent.moveOut(of: permit.table, loop)
+        try await EventQueue.moveOut(of: permit.table, loop)
         while true {
             let page = try await list(
                 ListTable(table: address, limit: ListTable.maximumLimit, endMarker: UploadName.end))
@@ -42,8 +42,7 @@ struct UploadRemains {
             try await expectNoObjects()
             try await forEach(page.rows) { target in
                 guard isClosed() else { return }
-                let outcome = await request.wait { ObjectChanges.delete(loop, target, completion: $0) }
-                if case .unavailable(let failure) = outcome { throw failure }
+                _ = try await loop.records.delete(target)
                 deletedAny = true
             }
             guard isClosed() else { return .lapsed(deletedAny: deletedAny) }
@@ -64,10 +63,9 @@ struct UploadRemains {
             try await forEach(page.rows.filter { $0.storedType?.isMove != true }) { target in
                 guard let (key, id) = UploadName.decode(target.object) else { return }
                 let now = request.gateway.now()
-                switch await request.wait({ UploadAbort.run(loop, target.beside(key), id, now: now, completion: $0) }) {
+                switch try await MultipartUpload(loop, target.beside(key), id).abort(now: now) {
                 case .done, .missing: break
                 case .isObject, .isCompleting: throw OperationError(.conflict)
-                case .unavailable(let failure): throw failure
                 }
             }
             next = page.next
@@ -75,7 +73,7 @@ struct UploadRemains {
     }
 
     private func list(_ query: ListTable) async throws -> TablePage {
-        let page = try await request.wait { TablePage.read(loop, permit.table, query, completion: $0) }.get()
+        let page = try await loop.replicas.page(permit.table, query)
         try request.checkConnected()
         return page
     }
@@ -87,7 +85,7 @@ struct UploadRemains {
         }
         try await request.forEach(rows.count, width: Self.width) { index in
             guard let target = facts.target(rows[index].name, in: loop.cluster) else {
-                throw StorageFailure.unknownPolicy
+                throw OperationError(.unknownPolicy)
             }
             try await work(target)
         }

@@ -32,26 +32,28 @@ package struct ObjectView {
 
     /// That of the object, in which its segments are too.
     var account: [UInt8]
-    package var contentType: ArraySlice<UInt8>
+    package internal(set) var contentType: ArraySlice<UInt8>
     /// As text, without quotes; empty when it is not known.
-    package var etag: [UInt8]
+    package internal(set) var etag: [UInt8]
     /// In bytes; `nil` for a dynamic large object of more segments than one page lists.
-    package var size: UInt64?
+    package internal(set) var size: UInt64?
     var body = Body.own
     /// Made of others: its ETag is that of no bytes, and has quotes.
-    package var isLarge = false
+    package internal(set) var isLarge = false
     /// Several ranges at once are not for dynamic large objects, as in OpenStack Swift.
     var takesRanges = true
-    package var part: Part?
+    package internal(set) var part: Part?
     /// The upload whose parts it is made of.
     var upload: [UInt8]?
     /// See `StoredType.segmentCopies`.
     var segmentCopies: [UInt8]?
 
     /// The object's own bytes.
-    package init(_ object: ObjectHead) {
+    package init(_ object: ObjectHead) { self.init(object, object.storedType) }
+
+    init(_ object: ObjectHead, _ type: StoredType) {
         account = object.account
-        contentType = StoredType(object.contentType).visible
+        contentType = type.visible
         etag = ByteText.hex(object.etag)
         size = UInt64(clamping: object.size)
     }

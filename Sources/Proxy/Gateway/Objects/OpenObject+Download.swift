@@ -12,6 +12,11 @@ extension OpenObject {
         case range(Range<UInt64>)
         /// As `multipart/byteranges`.
         case ranges([Range<UInt64>], MultipartByteRanges)
+
+        /// The response's `Content-Type`, if that is not the object's.
+        package var contentType: ArraySlice<UInt8>? {
+            if case .ranges(_, let parts) = self { parts.contentType[...] } else { nil }
+        }
     }
 
     /// What the request's conditions, range and part number make of it.
@@ -23,10 +28,7 @@ extension OpenObject {
         case noSuchPart
     }
 
-    /// What `Last-Modified` shows.
-    package var date: ObjectDate { request.date(of: modified) }
-
-    /// For several ranges this changes `view.contentType`, so render the headers after it.
+    /// Applies the request's conditions, range and part number.
     package func select() -> Selection {
         request.objectSize = view.size
         let preconditions = Preconditions(request.head)
@@ -50,7 +52,6 @@ extension OpenObject {
             let parts = MultipartByteRanges(
                 ranges: ranges, size: size, objectType: Array(view.contentType),
                 boundary: request.gateway.randomBoundary())
-            view.contentType = parts.contentType[...]
             return .content(.ranges(ranges, parts))
         }
     }
@@ -61,7 +62,7 @@ extension OpenObject {
     package func send(_ content: Content, _ headers: consuming ResponseHeaders, status: HTTPStatus = .ok) async throws
         -> ProxyResponse
     {
-        if permit.target.events != nil, status == .ok { await permit.reportRead(etag: view.etag, size: view.size) }
+        if permit.plan.events != nil, status == .ok { await permit.reportRead(etag: view.etag, size: view.size) }
         var (status, range) = (status, 0..<(view.size ?? UInt64(Int64.max)))
         switch content {
         case .whole: break
@@ -89,7 +90,7 @@ extension OpenObject {
     /// The whole object, if it is at hand.
     private var inlineBody: ByteBuffer? {
         switch view.body {
-        case .own: reply.body
+        case .own: stored.record.reply.body
         case .segments: nil
         case .text(let text): text
         }

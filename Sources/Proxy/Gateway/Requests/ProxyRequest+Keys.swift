@@ -1,11 +1,8 @@
 package import Access
 import HTTPServer
-package import NIOCore
 
 /// Keeps a private key from other users, and tells the audit log which key a request was about.
 extension ProxyRequest: KeyUser {
-    package var asKeyUser: NIOLoopBound<any KeyUser> { NIOLoopBound(self, eventLoop: loop.eventLoop) }
-
     package func admit(_ response: ManagedKeyCache.Response, to query: KeyQuery) throws(EncryptionProblem) {
         if case .failure(.unavailable) = response { return }
         let facts = loop.knownKeys.facts(for: query)

@@ -33,7 +33,7 @@ package final class ProxyRequest: HTTPRequestHandler {
     /// Set once a limit applies.
     var throttle: RequestThrottle?
     /// Made only for a write to a bucket with quotas.
-    var quotaCheck: NIOLoopBoundBox<QuotaCheck>?
+    var quotaCheck: QuotaCheck?
     /// What is left for matching the patterns of policies.
     var matchBudget: MatchBudget?
 
@@ -154,10 +154,7 @@ package final class ProxyRequest: HTTPRequestHandler {
 
 // MARK: - Waiting
 
-/// Ends a handler whose client has gone away.
-package struct ClientDisconnected: Error {}
-
-extension ProxyRequest {
+extension ProxyRequest: ConnectedClient {
     /// Starts an operation and returns what it gives to its callback, whatever the client does meanwhile.
     ///
     /// Use it for every step that has to follow a commit. The callback has to be called.
@@ -170,45 +167,34 @@ extension ProxyRequest {
         await loop.executor.wait(until: start)
     }
 
-    /// Like `wait`, but throws `ClientDisconnected` as soon as the client is gone. The caller ends the operation.
+    /// Like `wait`, but throws `disconnected` as soon as the client is gone. The caller ends the operation.
     package func waitWhileConnected<Value>(_ start: (_ then: @escaping (Value) -> Void) -> Void) async throws -> Value {
-        try checkConnected()
-        let waiter = Waiter<Value?>(loop.executor, nil)
-        waiter.next = suspensions
-        suspensions = waiter
-        start { waiter.finish(.some($0)) }
-        if !waiter.isOver { await withUnsafeContinuation { waiter.continuation = $0 } }
-        remove(waiter)
-        guard let value = waiter.value.take(), !isGone else { throw ClientDisconnected() }
-        return value
+        try await loop.executor.wait(whileConnected: self, start)
     }
 
-    private func remove(_ suspension: Suspension) {
+    package func add(_ suspension: Suspension) {
+        suspension.next = suspensions
+        suspensions = suspension
+    }
+
+    package func remove(_ suspension: Suspension) {
         guard suspensions !== suspension else { return suspensions = suspension.next.take() }
         var previous = suspensions
         while let one = previous, one.next !== suspension { previous = one.next }
         previous?.next = suspension.next.take()
     }
 
-    package func checkConnected() throws(ClientDisconnected) {
-        if isGone { throw ClientDisconnected() }
-    }
-
-    package func sleep(_ time: TimeAmount) async {
-        await wait(until: { then in loop.eventLoop.assumeIsolated().scheduleTask(in: time, then) })
-    }
+    package func sleep(_ time: TimeAmount) async { await loop.sleep(time) }
 
     /// Lets other connections have their turn during long work.
-    package func yield() async {
-        await wait(until: loop.afterOthers)
-    }
+    package func yield() async { await loop.yield() }
 
     /// See `LoopExecutor.spawn`.
     package func spawn(_ work: @escaping () async -> Void) { loop.executor.spawn(work) }
 
     /// See `LoopExecutor.forEach`.
     package func forEach(_ count: Int, width: Int, _ work: @escaping (Int) async throws -> Void) async throws {
-        try await loop.executor.forEach(count, width: width, work)
+        if let error = await loop.executor.firstError(count, width: width, work) { throw error }
     }
 
     /// Waits for a callback that may come on any thread.
@@ -216,20 +202,12 @@ extension ProxyRequest {
         async
         -> Value
     {
-        await wait { then in
-            let bound = NIOLoopBound(then, eventLoop: loop.eventLoop)
-            start { value in bound.eventLoop.execute { bound.value(value) } }
-        }
+        await loop.waitForOtherThread(start)
     }
 
     /// Runs blocking or long work on a worker thread. Fails with `unavailable` while the server shuts down.
     package func onWorker<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-        let result: Result<Value, any Error> = await waitForOtherThread { then in
-            loop.workers.submit { activity in
-                then(activity == .active ? Result(catching: work) : .failure(OperationError(.unavailable)))
-            }
-        }
-        return try result.get()
+        try await loop.onWorker(work)
     }
 }
 
@@ -331,29 +309,16 @@ extension ProxyRequest {
 
     /// What a client is told of an error that belongs to no API. A failure of storage is logged, and becomes 503.
     package func operationError(_ error: any Error) -> OperationError {
-        if let error = error as? OperationError { return error }
-        if let problem = encryptionProblem(error) {
-            if problem == .privateKey { return OperationError(.forbidden, EncryptionProblem.privateKeyMessage) }
-            guard case .refused(let refusal) = problem else {
-                return OperationError(problem == .unavailable ? .unavailable : .forbidden)
-            }
-            return OperationError(.forbidden, refusal.message)
-        }
-        if let failure = error as? StorageFailure {
-            if let refusal = WriteRefusal(failure) { return refusal.error }
-            log(failure)
-        } else if !(error is ClientDisconnected) {
-            log(StorageFailure(.corrupt, "unexpected error \(type(of: error))"))
-        }
-        return OperationError(.unavailable)
+        let error = OperationError(wrapping: error)
+        if error.kind == .unavailable, let failure = error.failure, encryptionProblem(error) == nil { log(failure) }
+        return error.caused(by: nil)
     }
 
     /// The problem with a key that an error stands for, if any.
     package func encryptionProblem(_ error: any Error) -> EncryptionProblem? {
-        guard let failure = error as? StorageFailure else { return error as? EncryptionProblem }
+        let error = OperationError(wrapping: error)
         // A recovery goes on without such a key, but not after any other 503.
-        if requester.isRecovery, failure.detail == EncryptionProblem.unavailable.failure.detail { return .unavailable }
-        return EncryptionProblem(ending: failure)
+        return requester.isRecovery && error.failure == .keyUnavailable ? .unavailable : error.problem
     }
 
     package func log(_ failure: StorageFailure) { RequestLog(self).warn(of: failure) }

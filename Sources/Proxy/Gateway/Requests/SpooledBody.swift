@@ -41,23 +41,22 @@ package final class SpooledBody {
         let name = name(ofPiece: storedPieces)
         let encrypted = try await request.onWorker { [box, tail] in try box.seal(tail, context: Array(name.utf8)) }
         tail.removeAll(keepingCapacity: true)
-        let target = try value(of: await request.wait { objects.find(name, then: $0) })
+        let target = try await reporting { try await objects.find(name) }
         // A write that fails may still be stored.
         storedPieces += 1
-        let problem: String? = await request.wait {
-            ObjectUpload.store(
-                request.loop, target, encrypted, type: "application/octet-stream",
-                deleteAt: request.gateway.now() + Self.lifetime, then: $0)
+        let metadata = ObjectMetadata(
+            contentType: Array("application/octet-stream".utf8), deleteAt: request.gateway.now() + Self.lifetime)
+        do { try await request.loop.records.put(ByteBuffer(bytes: encrypted), at: target, metadata) } catch {
+            throw request.operationError(StorageFailure(.io, "cannot spool a body: \(error.asFailure)"))
         }
-        if let problem { throw request.operationError(StorageFailure(.io, "cannot spool a body: \(problem)")) }
     }
 
     /// Fails if the quota of an account has no room for what was appended.
     package func checkRoom(in account: [UInt8]) async throws {
-        let state = try await request.loop.read(TableTarget(cluster: request.cluster, account: account))
+        let state = try await request.loop.replicas.read(TableTarget(cluster: request.cluster, account: account))
         let bucket = TableHead(account: account, container: [], policy: 0, created: .never, put: .never)
         let quota = Quotas(container: bucket, account: state.head, policy: "").account
-        if quota.isExceeded(by: length, with: (state.bytes, state.count)) { throw WriteRefusal.quota.failure }
+        if quota.isExceeded(by: length, with: (state.bytes, state.count)) { throw OperationError.quota }
     }
 
     /// The next bytes of what was appended; `nil` at the end.
@@ -68,7 +67,7 @@ package final class SpooledBody {
         }
         let name = name(ofPiece: readPieces)
         readPieces += 1
-        guard let piece = try value(of: await request.wait { objects.get(name, range: { 0..<$0 }, then: $0) }) else {
+        guard let piece = try await reporting({ try await objects.get(name) }) else {
             throw OperationError(.unavailable)
         }
         return try await request.onWorker { [box] in
@@ -79,13 +78,14 @@ package final class SpooledBody {
     /// Deletes the stored pieces. Those that it cannot delete expire.
     package func discard() async {
         try? await request.forEach(storedPieces, width: Self.removalsAtOnce) { [self] index in
-            _ = await request.wait { objects.remove(name(ofPiece: index), then: $0) }
+            try? await objects.remove(name(ofPiece: index))
         }
     }
 
     private func name(ofPiece index: Int) -> String { "\(id)/\(index)" }
 
-    private func value<Value>(of result: Result<Value, StorageFailure>) throws -> Value {
-        try result.mapError { request.operationError($0) }.get()
+    /// Logs a failure, and throws what the client is told of it.
+    private func reporting<Value>(_ step: () async throws -> Value) async throws -> Value {
+        do { return try await step() } catch { throw request.operationError(error) }
     }
 }

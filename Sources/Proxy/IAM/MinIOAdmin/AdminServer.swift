@@ -50,7 +50,7 @@ enum AdminServer {
         do {
             try request.gate.enter(.account(account))
             let permit = try await request.gate.admitAccount(.listBuckets)
-            return try await permit.loop.read(permit.table)
+            return try await permit.readState()
         } catch let error as OperationError where error.kind == .forbidden {
             return nil
         }

@@ -67,7 +67,7 @@ private struct NewBucket {
         guard document?.has("CreateBucketConfiguration") ?? true else { throw S3Error(.malformedXML) }
         let region = try Self.region(in: document)
         privateACL = .owned(by: account)
-        let standard = permit.loop.standardDialect
+        let standard = permit.standardDialect
         let dialect = try S3Dialects.named(by: permit.request) ?? standard
         enablesACLs = standard.ignoresACLs && !dialect.ignoresACLs
         let requested = RequestedACL(permit.request, bucket: permit.facts?.head)
@@ -81,7 +81,7 @@ private struct NewBucket {
         }
         hasLock = head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false
 
-        metadata += permit.loop.items(for: dialect)
+        metadata += permit.items(for: dialect)
         if let acl { metadata.append(.init(name: S3Item.accessControlList, value: acl.stored)) }
         if let tags { metadata.append(try .init(name: S3Item.tags, configuration: tags.query)) }
         if let region { metadata.append(.init(name: S3Item.region, value: region)) }

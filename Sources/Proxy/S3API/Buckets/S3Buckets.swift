@@ -21,9 +21,8 @@ enum S3Buckets {
         // Filtered before the page is cut, because the continuation token is a name.
         let rowLimit = permit.isFiltered ? maxBuckets : min(limit + 1, maxBuckets)
         let query = ListTable(table: permit.table.address(0), limit: rowLimit, marker: marker, prefix: prefix)
-        let outcome = await request.wait { TableListing.run(permit.loop, permit.table, query, completion: $0) }
         var rows: [TableRow] = []
-        try ListingPage(outcome).forEach { if case .row(let row) = $0 { rows.append(row) } }
+        try await permit.listUnqueued(query).forEach { if case .row(let row) = $0 { rows.append(row) } }
         if permit.isFiltered {
             var shown: [TableRow] = []
             for row in rows where shown.count <= limit && S3BucketName.isValid(row.name) {

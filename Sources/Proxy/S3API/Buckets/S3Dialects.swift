@@ -22,7 +22,7 @@ enum S3Dialects {
                 "The bucket's policy or lifecycle names keys with a leading slash. Make it cover them without the slash."
             )
         }
-        if dialect == .minio, try await permit.loop.hasKeysWithLeadingSlash(in: permit.table) {
+        if dialect == .minio, try await permit.hasKeysWithLeadingSlash() {
             throw S3Error(
                 .invalidBucketState, "The bucket has objects, versions or uploads whose keys begin with a slash.")
         }

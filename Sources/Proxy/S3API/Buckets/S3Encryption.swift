@@ -10,7 +10,7 @@ enum S3Encryption {
     static func get(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let bucket = try await permit.readHead()
         let blocked = bucket.item(S3Item.blockedEncryption)
-        let encryption = permit.loop.defaultEncryption(of: bucket)
+        let encryption = permit.defaultEncryption(of: bucket)
         guard encryption != nil || blocked != nil else {
             throw S3Error(.serverSideEncryptionConfigurationNotFoundError)
         }
@@ -41,8 +41,7 @@ enum S3Encryption {
             ObjectHead.Header(name: S3Item.bucketKey, value: bucketKey.isTrueValue ? bucketKey : []),
             ObjectHead.Header(name: S3Item.blockedEncryption, value: blocked),
         ]
-        let key = await request.wait { permit.loop.findKey(for: encryption, in: permit.account, by: request, then: $0) }
-        if case .failure(let problem) = key { throw S3Error(problem) }
+        do { try await permit.requireKey(for: encryption) } catch { throw S3Error(error) }
         try await permit.setItem(S3Item.encryption, stored, beside: others)
         return request.response(.ok)
     }

@@ -40,7 +40,9 @@ struct S3ListedDetails {
                     tags = nil
                 }
                 found[row] = (Self.metadata(of: object), tags)
-            } catch let error as OperationError where [.forbidden, .unauthenticated, .notFound].contains(error.kind) {
+            } catch let error as OperationError
+                where error.cause == nil && [.forbidden, .unauthenticated, .notFound].contains(error.kind)
+            {
                 await request.yield()
             } catch let error as S3Error where error.code == .noSuchVersion {
                 // It has been deleted since it was listed.

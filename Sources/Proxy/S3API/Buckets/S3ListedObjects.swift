@@ -39,7 +39,7 @@ struct S3ListedObjects {
         contentType = stored
         modified = type.modified
         etag = type.listedETag
-        size = type.link?.size ?? type.version?.size ?? type.whole?.size
+        size = type.link?.size ?? type.pointer?.size ?? type.manifest?.size
         checksum = type.checksum.map { (Array($0.algorithm.rawValue.utf8), $0) }
         storageClass = cluster.storageClass(of: type)
     }

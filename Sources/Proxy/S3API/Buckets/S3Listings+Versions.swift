@@ -23,7 +23,7 @@ extension S3Listings {
         let items = try await readVersions(query, after: marker, permit)
         if S3ListedDetails.areWanted(by: request) {
             var rows: [(name: [UInt8], version: VersionChoice?)] = []
-            for case .version(let row, let id, _) in items.prefix(query.limit) where !row.isDeletionMark {
+            for case .version(let row, let id, _) in items.prefix(query.limit) where !row.isDeleteMarker {
                 rows.append((row.name, id.map { VersionChoice.version($0) } ?? .unversioned))
             }
             try await writer.details.read(rows, permit)
@@ -63,25 +63,17 @@ extension S3Listings {
     private static func readVersions(_ query: S3ListQuery, after marker: VersionListing.Marker?, _ permit: BucketPermit)
         async throws -> [VersionListing.Item]
     {
-        let (request, limit) = (permit.request, query.limit + 1)
+        let limit = query.limit + 1
         let wanted = ListTable(
             table: permit.table.address(0), limit: limit, prefix: query.prefix, delimiter: query.delimiter
         ).withoutVersions
-        let queries = VersionListing.questions(wanted, limit: limit, after: marker)
+        let queries = VersionListing.queries(wanted, limit: limit, after: marker)
         let entries = try await permit.list(queries.names).entries()
         let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
-        let versions: Result<VersionListing.Page, any Error> = await request.wait { finish in
-            VersionListing.readVersions(queries.versions, beside: names) { query, resume in
-                request.spawn {
-                    do { resume(try await permit.list(query).entries()) } catch { finish(.failure(error)) }
-                }
-            } then: {
-                finish(.success($0))
-            }
+        let versions = try await VersionListing.readVersions(queries.versions, beside: names) {
+            try await permit.list($0).entries()
         }
-        return VersionListing(
-            names: names, versions: try versions.get(), limit: limit, isReversed: false, marker: marker
-        ).items
+        return VersionListing(names: names, versions: versions, limit: limit, isReversed: false, marker: marker).items
     }
 }
 
@@ -105,7 +97,7 @@ private struct VersionWriter {
         case .subdirectory(let name): xml.add("CommonPrefixes") { $0.add("Prefix", encoding(name)) }
         case .version(let row, let id, let isLatest):
             let key = VersionName.decode(row.name)?.object ?? row.name
-            let isDeleteMarker = row.isDeletionMark
+            let isDeleteMarker = row.isDeleteMarker
             xml.add(isDeleteMarker ? "DeleteMarker" : "Version") { xml in
                 xml.add("Key", encoding(key))
                 xml.add("VersionId", name(of: id, key))

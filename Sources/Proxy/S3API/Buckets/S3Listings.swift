@@ -16,7 +16,8 @@ enum S3Listings {
         if marker.isEmpty { marker = Array(parameters.value(of: isV2 ? "start-after" : "marker") ?? []) }
         let showsOwner = !isV2 || parameters.value(of: "fetch-owner")?.equals("true") ?? false
 
-        let page = try await readPage(query.table(permit.table, after: marker), permit)
+        // `max-keys` keeps the page small.
+        let page = try await permit.listUnqueued(query.table(permit.table, after: marker))
         var details = S3ListedDetails()
         if S3ListedDetails.areWanted(by: request) {
             var rows: [(name: [UInt8], version: VersionChoice?)] = []
@@ -44,18 +45,6 @@ enum S3Listings {
             if isTruncated, !query.delimiter.isEmpty { xml.add("NextMarker", encoding(last)) }
         }
         return request.response(xml: xml.finish())
-    }
-
-    /// Unlike `BucketPermit.list` it does not queue behind large listings, since `max-keys` keeps the page small.
-    private static func readPage(_ query: ListTable, _ permit: BucketPermit) async throws -> ListingPage {
-        let loop = permit.loop
-        let outcome = await permit.request.wait {
-            TableListing.run(loop, permit.table, query, acceptsMinority: loop.cluster.acceptsMinority, completion: $0)
-        }
-        let page = try ListingPage(outcome)
-        try permit.confirm(page.state)
-        guard page.state.isLive else { throw OperationError(.notFound) }
-        return page
     }
 
     /// Writes entries up to the limit. Returns how many the page has, and the last name that was written.

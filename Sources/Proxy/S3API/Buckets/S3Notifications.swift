@@ -23,10 +23,9 @@ enum S3Notifications {
             if !targets.contains(where: { $0.target == target }) { targets.append((rule, target)) }
         }
         if request.head.value(of: "x-amz-skip-destination-validation")?.isTrueValue != true {
-            let event = EventSource.test(bucket: permit.name, requestID: request.transactionID, at: request.now.ticks)
+            let now = request.now
             for (rule, target) in targets {
-                let outcome = await request.wait { permit.loop.courier.send(event, to: target, then: $0) }
-                if let problem = outcome.problem {
+                if let problem = await permit.sendTestEvent(to: target, at: now) {
                     throw invalid(rule, "The destination did not take a test event: \(problem)")
                 }
             }

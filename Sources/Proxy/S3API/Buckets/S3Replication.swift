@@ -74,17 +74,14 @@ enum S3Replication {
 
     /// Checks that a remote bucket can take replicas. Returns its id if it is in another Ringfort.
     private static func checkRemote(_ destination: RemoteDestination, _ permit: BucketPermit) async throws -> String? {
-        let request = permit.request
-        let remote: RemoteBucket
+        let peer: String?
         do throws(ReplicationFailure) {
-            remote = try RemoteBucket(
-                permit.loop, destination, for: permit.account, in: request.settings?.remotes ?? [:])
+            peer = try await permit.checkRemote(destination)
         } catch {
-            throw S3Error(.invalidRequest, "Cannot replicate to \(destination): \(error).")
+            try permit.request.checkConnected()
+            throw S3Error(.invalidRequest, "Cannot replicate to \(destination): \(error.summary).")
         }
-        let result = await request.wait { remote.check(from: permit.table.hash, then: $0) }
-        try request.checkConnected()
-        return try result.mapError { S3Error(.invalidRequest, "Cannot replicate to \(destination): \($0.summary).") }
-            .get()
+        try permit.request.checkConnected()
+        return peer
     }
 }

@@ -41,7 +41,7 @@ enum S3Versioning {
                 "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.")
         }
         try await permit.update([item(isEnabled: isEnabled)], after: state)
-        await permit.loop.waitForCaches()
+        await permit.waitForCaches()
         return request.response(.ok)
     }
 

@@ -13,6 +13,8 @@ struct OpenUpload {
     let begun: Timestamp
     private let permit: ObjectPermit
 
+    var stored: MultipartUpload { permit.multipartUpload(id) }
+
     /// Fails with `NoSuchUpload` if there is none.
     static func require(_ permit: ObjectPermit) async throws -> OpenUpload {
         guard let upload = try await find(permit) else { throw missing(permit.request) }
@@ -23,7 +25,7 @@ struct OpenUpload {
     static func find(_ permit: ObjectPermit) async throws -> OpenUpload? {
         let id = id(in: permit.request)
         guard UploadName.isID(id) else { throw missing(permit.request) }
-        let found = try await permit.loop.find(permit.target.beside(UploadName.upload(permit.key, id)))
+        let found = try await permit.multipartUpload(id).find()
         try permit.request.checkConnected()
         guard let found else { return nil }
         guard permit.isOwner || belongs(found.head, to: permit.request.requester) else { throw S3Error(.accessDenied) }
@@ -49,22 +51,20 @@ struct OpenUpload {
 
     // MARK: Parts
 
-    var parts: UploadParts { UploadParts(loop: permit.loop, target: permit.target, id: id) }
-
     /// One row for each part that has been uploaded, in order.
     ///
     /// - Parameter isBetter: whether the first of two attempts to upload a part is the one that counts.
-    func listParts(after number: Int = 0, limit: Int? = nil, by isBetter: @escaping (TableRow, TableRow) -> Bool)
+    func listParts(after number: Int = 0, limit: Int? = nil, by isBetter: (TableRow, TableRow) -> Bool)
         async throws -> [TableRow]
     {
-        let rows = await permit.request.wait { parts.list(after: number, limit: limit, by: isBetter, then: $0) }
+        let rows = try await stored.parts.list(after: number, limit: limit, by: isBetter)
         try permit.request.checkConnected()
-        return try rows.get()
+        return rows
     }
 
     /// A name for a new part, in the storage class that the upload was created with.
     func newPartName(_ number: Int) throws(S3Error) -> [UInt8] {
-        let policy = StoredType(head.contentType).policy
+        let policy = head.storedType.policy
         guard policy.map(permit.request.cluster.takesObjects) ?? true else {
             throw S3Error(.invalidStorageClass, "The storage class of this upload has been removed.")
         }
@@ -73,7 +73,7 @@ struct OpenUpload {
 
     /// Refuses an upload that began without encryption before its project required it. Its parts stay.
     func checkRequiredEncryption() throws(S3Error) {
-        guard head.item(S3Item.encryption) == nil, permit.loop.requiredEncryption(in: permit.target.account) != nil
+        guard head.item(S3Item.encryption) == nil, permit.requiredEncryption != nil
         else { return }
         throw S3Error(.invalidRequest, "This upload is not encrypted, as its project now requires. Start a new one.")
     }

@@ -8,25 +8,25 @@ import StorageWire
 /// UploadPart and ListParts.
 enum S3Parts {
     /// Of a part without a checksum.
-    static var metadata: ObjectMetadata { ObjectMetadata(contentType: Array("binary/octet-stream".utf8)) }
+    static var metadata: ObjectMetadata { ObjectMetadata(contentType: MultipartUpload.defaultContentType) }
 
     static func put(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let number = try request.s3.partNumber
         let requested = try Encryption.requested(by: request.head, permit)
         let upload = try await OpenUpload.require(permit)
-        var place = permit.target.beside(try upload.newPartName(number))
-        if permit.target.replica?.description.ciphertext != nil, Ciphertext(of: upload.head) != nil {
-            place.replica = permit.target.replica
-        } else {
-            place.encryption = try upload.partEncryption(requested: requested)
-        }
+        let name = try upload.newPartName(number)
+        let isCiphertext = permit.plan.replica?.description.ciphertext != nil && Ciphertext(of: upload.head) != nil
+        let plan =
+            isCiphertext
+            ? permit.planForCiphertext(ofPart: name)
+            : permit.plan.beside(name).encrypting(with: try upload.partEncryption(requested: requested))
         let body = try body(of: request, algorithm: upload.head.checksumKind?.algorithm)
 
-        let writer = ObjectWriter(
-            permit, at: place, metadata, length: body.payload.length.bytes, filter: body, digest: body.digest)
+        let writer = try await ObjectWriter(
+            permit, plan: plan, metadata, length: body.payload.length.bytes, filter: body, digest: body.digest)
         let stored = try await writer.receiveBody()
 
-        var headers = body.headers(for: stored, encryption: place.encryption, request)
+        var headers = body.headers(for: stored, encryption: plan.encryption, request)
         if let rules = permit.bucket.lifecycle,
             let tags = try? TagSet(query: request.head.value(of: "x-amz-tagging") ?? [])
         {
@@ -62,7 +62,7 @@ enum S3Parts {
         xml.add("Key", permit.key)
         xml.add("UploadId", upload.id)
         xml.addInitiatorAndOwner(upload.head.owner)
-        xml.add("StorageClass", request.cluster.storageClass(of: StoredType(upload.head.contentType)))
+        xml.add("StorageClass", request.cluster.storageClass(of: upload.head.storedType))
         if let kind = upload.head.checksumKind { xml.add(kind) }
         xml.add("PartNumberMarker", marker)
         xml.add("NextPartNumberMarker", shown.last?.number ?? 0)

@@ -13,7 +13,8 @@ enum S3UploadCompletion {
     static func complete(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let document = try await S3Document(of: request, limit: maxBody, describesBody: false)
         let assembly = Assembly(permit, try RequestedParts(document.xml()))
-        S3KeepAlive.start(request, pendingVersion: { assembly.write?.version }, addHeaders: assembly.addHeaders)
+        S3KeepAlive.start(
+            request, pendingVersion: { assembly.attempt?.pendingVersion }, addHeaders: assembly.addHeaders)
         if let response = try await assembly.run() { return response }
         return try await assembly.repeatResponse()
     }
@@ -23,21 +24,16 @@ enum S3UploadCompletion {
 private final class Assembly {
     private let permit: ObjectPermit
     private let parts: RequestedParts
-    private let condition: WriteCondition?
-    /// Of the manifest.
-    private(set) var write: ObjectUpload?
+    private(set) var attempt: UploadCompletion?
     private var encryption: Encryption?
     private var customerKey: CustomerKey?
 
     private var request: ProxyRequest { permit.request }
-    private var loop: ProxyLoop { permit.loop }
     private var target: ObjectTarget { permit.target }
-    private var conditionError: OperationError { condition?.error ?? OperationError(.preconditionFailed) }
 
     init(_ permit: ObjectPermit, _ parts: RequestedParts) {
         self.permit = permit
         self.parts = parts
-        condition = WriteCondition.ofHeaders(permit)
     }
 
     /// `nil` if the upload is gone, perhaps because another request has completed it.
@@ -51,8 +47,8 @@ private final class Assembly {
             try await read(part, of: upload, onChunk)
         }
         let checksum = ObjectChecksum(of: rows, upload.head.checksumKind)
-        if let check = target.quotaCheck?.value {
-            try await request.wait { check.admitCompletion(in: permit.bucket, then: $0) }.check()
+        if let check = permit.plan.quotaCheck {
+            try await check.admitCompletion(in: permit.bucket)
             try request.checkConnected()
         }
         guard let attempt = try await begin(upload) else { return nil }
@@ -68,7 +64,7 @@ private final class Assembly {
     /// The client may have missed the response to an earlier request. Only the same list of parts succeeds again.
     func repeatResponse() async throws -> ProxyResponse {
         let id = OpenUpload.id(in: request)
-        guard let object = try await request.wait({ CompletedUpload.find(loop, target, id, then: $0) }).get(),
+        guard let object = try await permit.multipartUpload(id).completed.find(),
             object.etag == parts.etag, object.choice ?? parts.choice == parts.choice
         else { throw OpenUpload.missing(request) }
         request.versionID = object.version
@@ -102,104 +98,63 @@ private final class Assembly {
         if case .customer? = upload.head.bodyLock?.method, customerKey == nil { throw S3Error(.needsKey) }
         guard part.bytes > 0 else { return }
         guard let (manifest, _) = StaticManifest.encode([manifestEntry(part)]) else { throw S3Error(.entityTooLarge) }
-        var stream: SegmentStream?
-        defer { stream.take()?.cancel() }
-        let isWhole: Bool = try await request.waitWhileConnected { then in
-            stream = SegmentStream(
-                loop, manifest: manifest, of: target.account, places: { [target] in target.beside($0.object) },
-                key: customerKey, onChunk: onChunk, onEnd: then)
-            stream?.open { isThere in if isThere { stream?.resume() } else { then(false) } }
-        }
-        guard isWhole else { throw StorageFailure(.busy, "a part cannot be read: \(stream?.problem ?? "unknown")") }
+        try await permit.readParts(of: manifest, key: customerKey, onChunk)
     }
 
     /// Marks the upload as being completed, which keeps it from being aborted. `nil` if it has gone meanwhile.
-    private func begin(_ upload: OpenUpload) async throws -> UploadCompletion.Attempt? {
-        let attempt = UploadCompletion.Attempt(
-            loop, target, upload.id, upload.head, choice: parts.choice, name: request.transactionID,
-            condition: condition?.holds)
-        guard try await request.wait(attempt.probe).get() else { throw conditionError }
-        if case .archived(let archive, _) = target.versioning {
-            try await request.wait { ArchivedVersions(loop, target, archive).keep(before: upload.id, then: $0) }.check()
-            try request.checkConnected()
-        }
-        switch await request.wait({ attempt.begin(then: $0) }) {
+    private func begin(_ upload: OpenUpload) async throws -> UploadCompletion? {
+        let attempt = UploadCompletion(
+            of: upload.stored, upload.head, choice: parts.choice, name: request.transactionID,
+            if: WriteCondition.ofHeaders(permit)?.refusal)
+        try await attempt.probe()
+        try await permit.archiveObject(before: upload.id)
+        switch try await attempt.begin() {
         case .begun: break
         case .missing: return nil
         case .isCompleting: throw S3Error(.operationAborted, "The upload is being completed of other parts.")
-        case .unavailable(let failure): throw failure
         }
         do {
             // It may have waited long for its turn.
             try await request.gate.confirmUnchanged()
             try request.checkConnected()
         } catch {
-            throw await withdraw(attempt, because: error)
+            // The client may abort the upload as soon as it gets the error.
+            await attempt.withdraw()
+            throw error
         }
         return attempt
     }
 
-    /// For an attempt that has certainly made no object. Its client may abort the upload as soon as it gets the error.
-    private func withdraw(_ attempt: UploadCompletion.Attempt, because error: any Error) async -> any Error {
-        await request.wait(until: attempt.withdraw)
-        return error
-    }
-
     /// Commits the manifest and ends the upload. Returns the object as lifecycle rules see it.
     private func store(
-        _ rows: [TableRow], _ checksum: ObjectChecksum?, of upload: OpenUpload, by attempt: UploadCompletion.Attempt
+        _ rows: [TableRow], _ checksum: ObjectChecksum?, of upload: OpenUpload, by attempt: UploadCompletion
     ) async throws -> LifecycleRules.Item {
         guard let (manifest, sum) = StaticManifest.encode(rows.map(manifestEntry)) else {
-            throw await withdraw(attempt, because: S3Error(.entityTooLarge))
+            await attempt.withdraw()
+            throw S3Error(.entityTooLarge)
         }
         encryption = upload.head.bodyLock?.method
+        self.attempt = attempt
         let metadata = metadata(of: upload, size: sum.size, checksum)
-        // This has an effect only if the client disconnects.
-        defer { write.take()?.cancel() }
-        let outcome: ObjectUpload.Outcome = try await request.waitWhileConnected { [self] then in
-            write = attempt.make(metadata, length: manifest.count) { [self] outcome, version in
-                request.versionID = version?.text
-                guard request.isGone else { return then(outcome) }
-                // The client has disconnected too late to cancel the write.
-                request.spawn { _ = try? await self.conclude(outcome, checksum, of: upload, by: attempt) }
-            }
-            write?.write(ByteBuffer(bytes: manifest))
-            write?.finish()
-        }
-        let time = try await conclude(outcome, checksum, of: upload, by: attempt)
-        return LifecycleRules.Item(key: permit.key, size: sum.size, modified: time.seconds)
-    }
-
-    /// What has to follow the write of the manifest. Returns the time of its commit.
-    private func conclude(
-        _ outcome: ObjectUpload.Outcome, _ checksum: ObjectChecksum?, of upload: OpenUpload,
-        by attempt: UploadCompletion.Attempt
-    ) async throws -> Timestamp {
-        switch outcome {
-        case .stored(let time, _, _):
-            do { try await cleanUp(upload, checksum) } catch { request.log(error) }
-            return time
-        case .conditionFailed, .refused: throw await withdraw(attempt, because: conditionError)
-        case .unavailable(let failure): throw failure
-        }
+        let object = try await attempt.commit(ByteBuffer(bytes: manifest), metadata, for: request)
+        request.versionID = object.version?.text
+        // This follows the commit even if the client has disconnected.
+        do { try await cleanUp(upload.stored, checksum) } catch { request.log(error.asFailure) }
+        try request.checkConnected()
+        return LifecycleRules.Item(key: permit.key, size: sum.size, modified: object.timestamp.seconds)
     }
 
     private func manifestEntry(_ row: TableRow) -> StaticManifest.Entry {
-        let part = SegmentObject(
-            container: target.container, object: row.name, etag: row.etag, size: row.bytes, range: 0..<row.bytes,
-            isManifest: false)
-        var entry = StaticManifest.Entry(Segment(.object(part)))
-        entry.checksum = row.checksum?.stored ?? []
-        return entry
+        StaticManifest.Entry(
+            part: row.name, in: target.container, etag: row.etag, size: row.bytes, checksum: row.checksum)
     }
 
     private func metadata(of upload: OpenUpload, size: Int64, _ checksum: ObjectChecksum?) -> ObjectMetadata {
         var metadata = upload.head.metadata
         let ofUpload = [S3Item.checksum, S3Item.initiator] + UploadCompletion.items
         metadata.items.removeAll { ofUpload.contains($0.name) }
-        var type = StoredType(upload.head.contentType)
-        (type.whole, type.uploader) = (StoredType.Whole(size: size, etag: parts.etag, upload: upload.id), nil)
-        metadata.contentType = type.bytes
+        let manifest = ObjectKind.Manifest(size: size, etag: parts.etag, upload: upload.id)
+        metadata.contentType = upload.head.storedType.with(manifest: manifest).with(uploader: nil).bytes
         request.s3.unversionedImport?.description.describeUnversioned(&metadata)
         if let checksum { metadata.set(checksum) }
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
@@ -209,18 +164,12 @@ private final class Assembly {
     /// Records the completion, then removes the upload and its unused parts.
     ///
     /// If the record can't be written, the upload stays. It can then be completed again, but not aborted.
-    private func cleanUp(_ upload: OpenUpload, _ checksum: ObjectChecksum?) async throws(StorageFailure) {
-        try await request.wait {
-            CompletedUpload.write(
-                loop, target, upload.id, etag: parts.etag, checksum, version: request.versionID, choice: parts.choice,
-                then: $0)
-        }.check()
-        let name = UploadName.upload(permit.key, upload.id)
-        if let failure = await request.wait({ UploadAbort.remove([name], beside: target, loop, then: $0) }) {
-            request.log(failure)
-        }
+    private func cleanUp(_ upload: MultipartUpload, _ checksum: ObjectChecksum?) async throws(OperationError) {
+        try await upload.completed.write(
+            etag: parts.etag, checksum: checksum, version: request.versionID, choice: parts.choice)
+        do { try await upload.close() } catch { request.log(error.asFailure) }
         // Duplicates of the requested parts stay, because a concurrent completion may have chosen those.
-        try await request.wait { upload.parts.remove(except: parts.contains, then: $0) }.check()
+        try await upload.parts.remove(except: parts.contains)
     }
 
     // MARK: The response

@@ -13,27 +13,22 @@ enum S3Uploads {
         let kind = try ChecksumKind(request.head)
         if let kind { metadata.items.set(MetadataItem(name: S3Item.checksum, value: kind.stored)) }
         // A listing shows only the content type, so that carries the owner and the storage class.
-        var type = StoredType(visible: metadata.contentType[...])
-        type.uploader = metadata.items.first { $0.name == S3Item.owner }?.value
-        type.policy = metadata.policy
+        let type = StoredType(visible: metadata.contentType[...])
+            .with(uploader: metadata.items.first { $0.name == S3Item.owner }?.value).with(policy: metadata.policy)
         guard !type.isMove else { throw S3Error(.invalidArgument, "Invalid Content-Type") }
-        metadata.contentType = type.bytes
-        guard let id = try? ByteText.hex(permit.loop.makeUploadID()) else { throw S3Error(.internalError) }
-        var place = permit.target.beside(UploadName.upload(permit.key, id))
-        place.encryption = try Encryption.requested(by: request.head, permit) ?? permit.target.encryption
+        guard let id = permit.makeUploadID() else { throw S3Error(.internalError) }
         // The bucket's cached default may be older than the requirement.
-        place.encryption = place.encryption ?? permit.loop.requiredEncryption(in: place.account)
-        place.keyUser = request.asKeyUser
-        place.replica = permit.target.replica
+        let encryption =
+            try Encryption.requested(by: request.head, permit) ?? permit.plan.encryption ?? permit.requiredEncryption
 
-        let begun = try await store(metadata, at: place, permit)
+        let begun = try await permit.createUpload(id, metadata.with(type: type), encryption: encryption)
 
         var xml = XMLWriter("InitiateMultipartUploadResult")
         xml.add("Bucket", request.s3.address.bucket ?? [])
         xml.add("Key", permit.key)
         xml.add("UploadId", id)
         var response = request.response(xml: xml.finish())
-        response.headers.add(place.encryption, askedBy: request.head)
+        response.headers.add(encryption, askedBy: request.head)
         permit.bucket.lifecycle?.announce(uploadOf: permit.key, begun: begun, in: &response.headers)
         if let kind {
             response.headers.append("x-amz-checksum-algorithm", bytes: Array(kind.algorithm.rawValue.utf8))
@@ -42,30 +37,12 @@ enum S3Uploads {
         return response
     }
 
-    /// Writes the record of an upload, even if the client disconnects meanwhile.
-    private static func store(_ metadata: ObjectMetadata, at place: ObjectTarget, _ permit: ObjectPermit) async throws
-        -> Timestamp
-    {
-        var write: ObjectUpload?
-        defer { withExtendedLifetime(write) {} }
-        let outcome: ObjectUpload.Outcome = await permit.request.wait { then in
-            write = ObjectUpload.make(permit.loop, place, metadata, expectedLength: 0) { outcome, _ in then(outcome) }
-            write?.finish()
-        }
-        switch outcome {
-        case .stored(let timestamp, _, _): return timestamp
-        case .conditionFailed, .refused: throw S3Error(.operationAborted)
-        case .unavailable(let failure): throw failure
-        }
-    }
-
     static func abort(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        let (id, now) = (try await OpenUpload.require(permit).id, request.gateway.now())
-        switch await request.wait({ UploadAbort.run(permit.loop, permit.target, id, now: now, completion: $0) }) {
+        let upload = try await OpenUpload.require(permit)
+        switch try await upload.stored.abort(now: request.gateway.now()) {
         case .done: return request.response(.noContent)
         case .missing, .isObject: throw OpenUpload.missing(request)
         case .isCompleting: throw S3Error(.operationAborted, "The upload is being completed.")
-        case .unavailable(let failure): throw failure
         }
     }
 
@@ -111,7 +88,7 @@ enum S3Uploads {
         case .subdirectory(let name):
             xml.add("CommonPrefixes") { $0.add("Prefix", query.encoding(name.dropFirst(UploadName.uploads.count))) }
         case .row(let row):
-            let type = (try? ObjectRowValue(decoding: row.value)).map { StoredType($0.contentType) }
+            let type = row.storedType
             // A lifecycle transition is stored like an upload, but is not shown.
             guard let (key, id) = UploadName.decode(row.name), type?.isMove != true else { return }
             xml.add("Upload") { xml in

@@ -64,8 +64,8 @@ extension CopySource {
             digest: head.value(of: "x-amz-copy-source-server-side-encryption-customer-key-MD5"))
     }
 
-    /// Opens the source if the requester may read it, and follows it to its current version or its link's target.
-    func open(_ request: ProxyRequest, _ options: ReadOptions) async throws -> OpenObject {
+    /// Finds the source if the requester may read it, behind its pointer and its symlinks.
+    func find(_ request: ProxyRequest, _ options: ReadOptions) async throws -> FoundObject {
         guard let found = try await request.gate.bucket(named: bucket)?.head else {
             throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", bucket)])
         }
@@ -74,19 +74,13 @@ extension CopySource {
         let name = ObjectName(
             account: found.account, container: found.container, object: try found.dialect.requireKey(key))
         let permit = try await request.gate.permit(.getObject, on: name, version: version)
-        guard let object = try await permit.open(options) else { throw Preconditions(request.head).missingError }
-        guard object.head.contentType != DeletionMark.contentType,
-            object.head.currentVersion == nil || permit.version != .unversioned, try await object.follow()
-        else { throw OperationError(.notFound) }
-        return object
+        return try await permit.findSourceOfCopy(options)
     }
 
-    /// Makes an open source readable, and applies the `x-amz-copy-source-if-…` headers to it.
+    /// Applies the `x-amz-copy-source-if-…` headers to the source.
     ///
     /// The conditional headers without that prefix are about the destination.
-    static func prepare(_ object: OpenObject) async throws {
-        try await object.resolve()
-        try await object.unlock()
+    static func checkConditions(of object: OpenObject) throws(S3Error) {
         let prefix: StaticString = "x-amz-copy-source-"
         var fields: [MetadataItem] = []
         object.request.head.forEachField { name, value in

@@ -30,14 +30,14 @@ struct DeleteCondition {
     /// Whether it is an error that there is none. As with Amazon, it is none for a size or a time.
     var needsObject: Bool { tags.hasTags }
 
-    func allows(_ object: ObjectHead, _ reply: ObjectReply, now: Timestamp) -> Bool {
-        let type = StoredType(object.contentType)
+    func allows(_ record: ObjectRecord, now: Timestamp) -> Bool {
+        let (object, type) = (record.head, record.type)
         // A static symlink is listed and read with its target's ETag.
         let shown = type.listedETag ?? object.visibleETag
         guard tags.allowsWrite(over: object.visibleETag) || tags.allowsWrite(over: shown) else { return false }
         if let size, size.decimal.map({ Int64(clamping: $0) }) != type.size(of: object.size) { return false }
         guard let modified else { return true }
         guard let wanted = HTTPDate.parse(modified) ?? S3Date.seconds(modified) else { return false }
-        return ObjectDate(type.modified ?? reply.timestamp, now: now).matches(wanted)
+        return ObjectDate(type.modified ?? record.reply.timestamp, now: now).matches(wanted)
     }
 }

@@ -12,8 +12,9 @@ extension ObjectPermit {
     /// Fails with `notFound` for a delete marker, and with `forbidden` if the object's own ACL has to allow the action
     /// and does not.
     func readObject() async throws -> ObjectHead {
-        guard let object = try await loop.find(findVersion())?.head, object.contentType != DeletionMark.contentType
-        else { throw OperationError(.notFound) }
+        guard let object = try await record(of: findVersion())?.head, !object.isDeleteMarker else {
+            throw OperationError(.notFound)
+        }
         try confirm(object)
         return object
     }
@@ -27,14 +28,12 @@ extension ObjectPermit {
 
     /// Stores and returns what `change` makes of the object. It may be called several times, and throws to refuse.
     @discardableResult
-    func changeObject(_ change: @escaping (ObjectHead) throws -> ObjectHead) async throws -> ObjectHead {
+    func changeObject(_ change: (ObjectHead) throws -> ObjectHead) async throws -> ObjectHead {
         let attribute = ChangeTimes.Attribute(subresource: S3Route.subresource(in: request.s3.parameters))
         while true {
-            let place = try await findVersion()
-            if attribute == .retention || attribute == .hold, VersionName.decode(place.object)?.id.isNull ?? true {
-                try await request.wait { loop.afterLockIsKnown(of: bucket.head, then: $0) }.check()
-            }
-            if let changed = try await update(place, attribute, change) {
+            let id = try await findVersion()
+            if attribute == .retention || attribute == .hold, id?.isNull ?? true { try await waitUntilLockIsKnown() }
+            if let changed = try await update(id, attribute, change) {
                 if let event = event(for: attribute) { publish(change: event, of: changed) }
                 return changed
             }
@@ -49,45 +48,40 @@ extension ObjectPermit {
 
     /// `nil` if the object has moved from its key to the other versions, and nothing was changed.
     private func update(
-        _ place: ObjectTarget, _ attribute: ChangeTimes.Attribute?,
-        _ change: @escaping (ObjectHead) throws -> ObjectHead
+        _ id: VersionID?, _ attribute: ChangeTimes.Attribute?, _ change: (ObjectHead) throws -> ObjectHead
     ) async throws -> ObjectHead? {
         var hasMoved = false
         var result = Result<ObjectHead, any Error>.failure(OperationError(.notFound))
-        let apply = { [self] (reply: ObjectReply) -> ObjectHead? in
-            let object = live(reply)
-            hasMoved = object?.currentVersion != nil
+        let isStored = try await updateHead(of: id) { record in
+            let object = record.head
+            hasMoved = object.currentVersion != nil
+            guard !hasMoved else { return nil }
             result = Result {
-                guard let object, !hasMoved else { throw OperationError(.notFound) }
-                guard object.contentType != DeletionMark.contentType else { throw S3Error(.methodNotAllowed) }
+                guard !object.isDeleteMarker else { throw S3Error(.methodNotAllowed) }
                 return try change(object)
             }
-            let new = try? result.get().unmodified(since: reply.timestamp)
-            guard bucket.hasVersions, let object, let attribute else { return new }
-            return new?.changed(attribute, from: object, at: loop.timestamps.next())
+            let new = try? result.get().unmodified(since: record.reply.timestamp)
+            guard bucket.hasVersions, let attribute else { return new }
+            return new?.changed(attribute, from: object, at: request.timestamps.next())
         }
-        switch await request.wait({ ObjectChanges.update(loop, place, change: apply, completion: $0) }) {
-        case .stored: return try result.get()
-        case .unavailable(let failure): throw failure
-        case .missing where hasMoved: return nil
-        case .missing:
-            _ = try result.get()
-            throw OperationError(.notFound)
-        }
+        guard !hasMoved else { return nil }
+        let changed = try result.get()
+        guard isStored else { throw OperationError(.notFound) }
+        return changed
     }
 
-    /// In a bucket with versions, a key only points to the version that has the metadata.
-    private func findVersion() async throws -> ObjectTarget {
+    /// The version that has the metadata; `nil` if the object is stored under its key.
+    private func findVersion() async throws -> VersionID? {
         while true {
             if case .version(let id)? = version {
                 request.versionID = id.text
-                return place
+                return id
             }
-            guard let object = try await loop.find(target)?.head else { throw OperationError(.notFound) }
-            guard let current = object.currentVersion else { return target }
+            guard let object = try await record()?.head else { throw OperationError(.notFound) }
+            guard let current = object.currentVersion else { return nil }
             guard version != nil else {
                 request.versionID = current.text
-                return target.version(current)
+                return current
             }
             try await followNullVersion()
         }

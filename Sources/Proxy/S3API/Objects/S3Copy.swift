@@ -18,26 +18,26 @@ enum S3Copy {
         var options = ReadOptions.forCopy
         options.customerKey = try CopySource.customerKey(in: request.head)
         let isRestore = S3StoredVersion.isWanted(by: request)
-        (options.wantsLink, options.keepsPointer, permit.target.isRestore) = (isRestore, isRestore, isRestore)
+        options.wantsLink = isRestore
+        options.keepsPointer = isRestore
         reply.keepAlive()
 
-        let object = try await source.open(request, options)
-        let copy = reply.makeCopy(of: object, to: permit)
-        copy.condition = WriteCondition.ofHeaders(permit)
-        copy.algorithm =
-            algorithm ?? object.head.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }?.algorithm
-            ?? .crc64nvme
+        let object = try await reply.find(source, options)
+        let sourceAlgorithm = object.head.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }?.algorithm
         let metadata = attributes.metadata(copying: object.head)
-        let stored: StoredObject
+        let checksum = algorithm ?? sourceAlgorithm ?? .crc64nvme
+        let result: ObjectCopy.Result
         if isRestore {
-            stored = try await restore(object, metadata, by: copy, permit)
+            result = try await restore(object, metadata, checksum, permit, reply)
         } else {
-            try await CopySource.prepare(object)
-            stored = try await copy.run(metadata)
-            request.versionID = stored.version?.text
+            let copy = ObjectCopy.Request(
+                metadata, encryption: reply.encryption, condition: .ofHeaders(permit), algorithm: checksum)
+            result = try await reply.run(copy, from: open(object), to: permit)
+            request.versionID = result.stored.version?.text
         }
 
-        var response = reply.response(stored)
+        var response = reply.response(result)
+        let stored = result.stored
         if let rules = permit.bucket.lifecycle,
             let tags = try? TagSet(query: attributes.storedTags(copying: object.head))
         {
@@ -45,6 +45,12 @@ enum S3Copy {
             rules.announce(item, tags: tags, in: &response.headers)
         }
         return response
+    }
+
+    private static func open(_ source: FoundObject, wantsManifest: Bool = false) async throws -> OpenObject {
+        let object = try await source.open(wantsManifest: wantsManifest)
+        try CopySource.checkConditions(of: object)
+        return object
     }
 
     private static func wholeSource(of request: ProxyRequest) throws(S3Error) -> CopySource {
@@ -64,53 +70,42 @@ enum S3Copy {
 
     /// Copies a version with its expiry, and a manifest or a symlink as such; see `S3StoredVersion`.
     private static func restore(
-        _ object: OpenObject, _ metadata: ObjectMetadata, by copy: ObjectCopy, _ permit: ObjectPermit
-    ) async throws -> StoredObject {
-        let (request, loop, key, head) = (permit.request, permit.loop, permit.target, object.head)
+        _ source: FoundObject, _ metadata: ObjectMetadata, _ algorithm: ChecksumAlgorithm, _ permit: ObjectPermit,
+        _ reply: CopyReply
+    ) async throws -> ObjectCopy.Result {
+        let (request, lock, head) = (permit.request, permit.plan.lock, source.head)
         // An expiry deletes the object, so only a requester who may do that can restore one.
         let mayExpire = try await permit.allows(.createWithExpiry)
-        let keepsManifest = S3StoredVersion.keepsManifest(of: head, lock: key.lock)
-        object.options.wantsManifest = keepsManifest
+        let keepsManifest = S3StoredVersion.keepsManifest(of: head, lock: lock)
         // A pointer needs its own `SegmentCopies` if it or its source is locked.
         let hasLock = metadata.items.contains { $0.name == S3Item.retention || $0.name == S3Item.legalHold }
-        let isLocked = key.lock != nil && (key.lock?.retention != nil || head.segmentCopies != nil || hasLock)
-        let retainsSegments = isLocked && (keepsManifest || head.link?.hasFixedBytes == true)
-        if retainsSegments {
-            // Before the write, which replaces the current version and cannot be undone under a lock.
-            let type = StoredType(head.contentType)
-            try await request.wait { SegmentRetention.reserveRoom(for: type, in: key, loop, then: $0) }.check()
-        }
-        try await CopySource.prepare(object)
+        let isLocked = lock != nil && (lock?.retention != nil || head.segmentCopies != nil || hasLock)
+        let retention = isLocked && (keepsManifest || head.link?.hasFixedBytes == true) ? permit.segmentRetention : nil
+        // Before the write, which replaces the current version and cannot be undone under a lock.
+        try await retention?.reserveRoom(for: head.storedType)
+        let object = try await open(source, wantsManifest: keepsManifest)
 
         var metadata = metadata
-        if S3StoredVersion.restore(
+        let isPointer = S3StoredVersion.restore(
             head, keepsManifest: keepsManifest, in: &metadata, now: request.timestamps.trustedSeconds)
-        {
-            // A pointer's own checksum is not that of the bytes that readers get.
-            copy.algorithm = nil
-        }
         if !mayExpire { metadata.deleteAt = nil }
-        if retainsSegments, head.segmentCopies != nil {
+        if let retention, head.segmentCopies != nil {
             // Replication may come before the copies, and has to know that it needs them.
-            var type = StoredType(metadata.contentType)
-            type.segmentCopies = SegmentRetention.newID(for: key, loop)
-            metadata.contentType = type.bytes
+            metadata.contentType = metadata.storedType.with(segmentCopies: retention.newID()).bytes
         }
-        let stored = try await copy.run(metadata)
-        request.versionID = stored.version?.text
-        if retainsSegments, let version = stored.version { try await retainSegments(of: object, for: version, permit) }
-        return stored
-    }
-
-    private static func retainSegments(of object: OpenObject, for version: VersionID, _ permit: ObjectPermit)
-        async throws
-    {
-        let source = SegmentRetention.Source(place: object.read.target, copies: object.head.segmentCopies)
-        let result = await permit.request.wait {
-            SegmentRetention.run(permit.loop, permit.target, version, source: source, then: $0)
+        // A pointer's own checksum is not that of the bytes that readers get.
+        let copy = ObjectCopy.Request(
+            metadata, encryption: reply.encryption, condition: .ofHeaders(permit),
+            algorithm: isPointer ? nil : algorithm, isRestore: true)
+        let result = try await reply.run(copy, from: object, to: permit)
+        request.versionID = result.stored.version?.text
+        guard let retention, let version = result.stored.version else { return result }
+        do throws(OperationError) {
+            if case .complete = try await retention.run(version, source: source.retentionSource) { return result }
+        } catch {
+            request.log(error.asFailure)
         }
-        if case .failure(let failure) = result { permit.request.log(failure) }
-        guard case .success(.complete) = result else { throw OperationError(.unavailable) }
+        throw OperationError(.unavailable)
     }
 
     // MARK: Parts
@@ -130,15 +125,12 @@ enum S3Copy {
         options.customerKey = try CopySource.customerKey(in: request.head)
         reply.keepAlive()
 
-        let object = try await source.open(request, options)
-        let copy = reply.makeCopy(of: object, to: permit)
-        (copy.part, copy.algorithm) = (name, upload.head.checksumKind?.algorithm)
-        try await CopySource.prepare(object)
-        if let range {
-            guard let size = object.view.size, range.upperBound < size else { throw S3Error(.invalidRange) }
-            copy.range = Range(range)
-        }
-        return reply.response(try await copy.run(S3Parts.metadata))
+        let object = try await open(reply.find(source, options))
+        if let range, object.view.size.map({ range.upperBound < $0 }) != true { throw S3Error(.invalidRange) }
+        let copy = ObjectCopy.Request(
+            S3Parts.metadata, range: range.map { Range($0) }, part: name, encryption: reply.encryption,
+            algorithm: upload.head.checksumKind?.algorithm)
+        return reply.response(try await reply.run(copy, from: object, to: permit))
     }
 
     /// Unlike in a `Range` header, both ends are required.
@@ -159,7 +151,7 @@ enum S3Copy {
 /// The response to a copy. If the copy is slow, the headers that are known by then go out early.
 private final class CopyReply {
     private let request: ProxyRequest
-    private let encryption: Encryption?
+    let encryption: Encryption?
     private let isPart: Bool
     private var copy: ObjectCopy?
     private var sourceVersion: VersionID?
@@ -176,20 +168,27 @@ private final class CopyReply {
             request, pendingVersion: isPart ? nil : { self.copy?.announceVersion() }, addHeaders: addHeaders)
     }
 
-    func makeCopy(of source: OpenObject, to permit: ObjectPermit) -> ObjectCopy {
-        let copy = ObjectCopy(source, to: permit)
-        copy.requestedEncryption = encryption
-        self.copy = copy
+    func find(_ source: CopySource, _ options: ReadOptions) async throws -> FoundObject {
+        let object = try await source.find(request, options)
         // A version is stored under a name that has its ID, whether or not the request named it.
-        sourceVersion = VersionName.decode(source.head.object)?.id
-        return copy
+        sourceVersion = VersionName.decode(object.head.object)?.id
+        return object
     }
 
-    func response(_ stored: StoredObject) -> ProxyResponse {
+    func run(_ wanted: ObjectCopy.Request, from source: OpenObject, to permit: ObjectPermit) async throws
+        -> ObjectCopy.Result
+    {
+        let copy = ObjectCopy(wanted, from: source, to: permit)
+        self.copy = copy
+        return try await copy.run()
+    }
+
+    func response(_ result: ObjectCopy.Result) -> ProxyResponse {
+        let stored = result.stored
         var xml = XMLWriter(isPart ? "CopyPartResult" : "CopyObjectResult")
         xml.add("LastModified", request.date(of: stored.timestamp).s3)
         xml.add("ETag", Preconditions.quoted(ByteText.hex(stored.etag)))
-        if let checksum = copy?.checksum {
+        if let checksum = result.checksum {
             xml.add(checksum)
             if !isPart { xml.add("ChecksumType", "FULL_OBJECT") }
         }

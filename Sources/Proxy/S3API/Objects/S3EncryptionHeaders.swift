@@ -119,10 +119,10 @@ extension Encryption {
         guard !permit.bucket.head.blocks(encryption) else {
             throw S3Error(.accessDenied, "This bucket has blocked upload requests that specify SSE-C.")
         }
-        guard !permit.loop.lacksKey(for: encryption) else { throw S3Error(EncryptionProblem.noStoreKey) }
-        guard let encryption, permit.target.replica?.description.keepsEncryption != true else { return encryption }
-        guard permit.target.replicaOrigin == nil else { return encryption.ofReplica(in: permit.bucket) }
+        guard !permit.lacksKey(for: encryption) else { throw S3Error(EncryptionProblem.noStoreKey) }
+        guard let encryption, permit.plan.replica?.description.keepsEncryption != true else { return encryption }
+        guard permit.plan.replicaOrigin == nil else { return encryption.ofReplica(in: permit.bucket) }
         // Without a key manager, the bucket's key is no safer than the cluster key.
-        return permit.loop.hasManagedKeys ? encryption.atLeast(permit.bucket.encryption) : encryption
+        return permit.hasManagedKeys ? encryption.atLeast(permit.bucket.encryption) : encryption
     }
 }

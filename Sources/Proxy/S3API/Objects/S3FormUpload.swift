@@ -28,15 +28,16 @@ enum S3FormUpload {
         try await gate.confirmUnchanged()
         let permit = try await gate.permit(
             .putObject, on: name, with: S3NewObject.actions(of: request, in: bucket), length: 0)
-        if let requested = try Encryption.requested(by: fields, permit) { permit.target.encryption = requested }
-        permit.target.creation = .post
+        let encryption = try Encryption.requested(by: fields, permit) ?? permit.plan.encryption
+        let plan = permit.plan.encrypting(with: encryption).creating(.post)
         let list = try RequestedACL(request, bucket: bucket.head)
             .inFields(fields, canned: form.value(of: "acl"), owner: name.account, bucketOwner: name.account)
         if let list { metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored)) }
         for item in try S3NewObject.locks(fields, permit) { metadata.items.set(item) }
 
         let condition = WriteCondition.absence(permit, ifAskedBy: fields)
-        let writer = ObjectWriter(permit, metadata, length: nil, condition: condition, filter: file)
+        let writer = try await ObjectWriter(
+            permit, plan: plan, metadata, length: nil, condition: condition, filter: file)
         try await body.readFile(into: writer)
         let stored = try await writer.finish()
         request.gateway.metrics.bytesIn.add(UInt64(clamping: stored.size))

@@ -31,10 +31,9 @@ enum S3ObjectAttributes {
                 xml.add("ChecksumType", checksum.kind.type)
             }
         }
-        if wanted.contains("ObjectParts"), let id = type.whole?.upload {
-            let upload = UploadParts(loop: permit.loop, target: permit.target, id: id)
+        if wanted.contains("ObjectParts"), let id = type.manifest?.upload {
             // The earliest attempt of a part counts: later ones have come after the completion.
-            let parts = try await request.wait { upload.list(by: { $0.timestamp < $1.timestamp }, then: $0) }.get()
+            let parts = try await permit.multipartUpload(id).parts.list { $0.timestamp < $1.timestamp }
             add(parts, listsThem: checksum != nil, request.head, to: &xml)
         }
         if wanted.contains("StorageClass") { xml.add("StorageClass", request.cluster.storageClass(of: type)) }

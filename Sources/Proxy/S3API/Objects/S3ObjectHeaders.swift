@@ -14,12 +14,13 @@ enum S3ObjectHeaders {
         ("response-content-disposition", "Content-Disposition"), ("response-content-encoding", "Content-Encoding"),
     ]
 
-    static func of(_ object: OpenObject) -> ResponseHeaders {
+    /// - Parameter contentType: of the response, if that is not the object's.
+    static func of(_ object: OpenObject, contentType: ArraySlice<UInt8>? = nil) -> ResponseHeaders {
         let (request, permit, modified) = (object.request, object.permit, object.modified)
         let parameters = request.s3.parameters
         var headers = begin(object)
         if parameters.isEmpty || !parameters.contains("response-content-type") {
-            object.view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
+            (contentType ?? object.view.contentType).withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
         if !object.view.etag.isEmpty { headers.append("ETag", bytes: Preconditions.quoted(object.view.etag)) }
         headers.append("Last-Modified", bytes: object.date.header)
@@ -30,7 +31,7 @@ enum S3ObjectHeaders {
             S3StoredVersion.describe(
                 object.head, object.reply, keepsManifest: keepsManifest, now: request.now, in: &headers)
         }
-        let type = StoredType(object.head.contentType)
+        let type = object.type
         if type.policy != nil || type.storageClass != nil {
             headers.append("x-amz-storage-class", bytes: request.cluster.storageClass(of: type))
         }

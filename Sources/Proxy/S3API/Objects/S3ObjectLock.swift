@@ -24,7 +24,7 @@ enum S3ObjectLock {
         }
         try await permit.setItem(S3Item.lock, configuration.stored)
         // No later write may miss the default retention.
-        if configuration.retention != nil { await permit.loop.waitForCaches() }
+        if configuration.retention != nil { await permit.waitForCaches() }
         return request.response(.ok)
     }
 
@@ -96,8 +96,8 @@ enum S3ObjectLock {
         do {
             let object = try await permit.readObject()
             if object.item(S3Item.retention) != nil || object.item(S3Item.legalHold) != nil { return }
-        } catch let failure as StorageFailure {
-            throw failure
+        } catch let error as OperationError where error.failure != nil {
+            throw error
         } catch {
             // A missing version has no lock.
         }
@@ -106,7 +106,7 @@ enum S3ObjectLock {
 
     /// Changes a lock, gives a locked large object copies of its segments, and has the change replicated.
     private static func changeLock(
-        _ permit: ObjectPermit, addsLock: Bool, _ change: @escaping (ObjectHead) throws -> ObjectHead
+        _ permit: ObjectPermit, addsLock: Bool, _ change: (ObjectHead) throws -> ObjectHead
     ) async throws {
         let changed = try await permit.changeObject { object in
             var object = try change(object)
@@ -114,10 +114,8 @@ enum S3ObjectLock {
             object.deleteAt = 0
             return object
         }
-        if SegmentRetention.isNeeded(for: changed, permit.loop) {
-            let outcome = try await permit.request.wait {
-                SegmentRetention.run(permit.loop, permit.target, storedAs: changed.object, then: $0)
-            }.get()
+        if permit.segmentRetention.isNeeded(for: changed) {
+            let outcome = try await permit.segmentRetention.run(storedAs: changed.object)
             if addsLock, outcome != .complete {
                 try? await permit.queueForRemotes()
                 throw S3Error(
@@ -127,7 +125,6 @@ enum S3ObjectLock {
                         : "The object is locked, but its segments' copies exceed a quota. Raise it, and lock again.")
             }
         }
-        permit.target.reserveAccess = .limited
-        try await permit.queueForRemotes()
+        try await permit.queueLockForRemotes()
     }
 }

@@ -11,43 +11,50 @@ enum S3ObjectRead {
     private static let maxRelocations = 3
 
     static func get(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        try await respond(with: open(request, permit))
+        try await respond(with: open(permit, options(of: request)))
     }
 
     /// Opens the object, or fails with the reason why there is none.
     @inline(__always)
-    static func open(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> OpenObject {
-        let options = try options(of: request)
-        var relocations = 0
-        while true {
-            if case .version(let id)? = permit.version { request.versionID = id.text }
-            let object = try await permit.open(options)
-            var isMarker = false
-            if let object {
-                if permit.version == .unversioned { request.versionID = Array("null".utf8) }
-                if case .version? = permit.version { isMarker = object.head.contentType == DeletionMark.contentType }
-                if !isMarker, permit.version != .unversioned || object.head.currentVersion == nil {
-                    guard try await object.follow(reportsPlace: true) else {
-                        throw Preconditions(request.head).missingError
-                    }
-                    try await object.resolve()
-                    return object
-                }
-            }
-            relocations += 1
-            guard !isMarker, permit.namesNullVersion, relocations <= maxRelocations,
-                try await permit.relocateNullVersion()
-            else { throw try await absence(request, permit, isMarker: isMarker) }
+    static func open(_ permit: ObjectPermit, _ options: ReadOptions) async throws -> OpenObject {
+        do {
+            guard permit.version == nil else { return try await openVersion(permit, options) }
+            guard let object = try await permit.open(options) else { throw try await absence(permit, isMarker: false) }
+            return object
+        } catch is NoSuchPart {
+            throw S3Error(.invalidPartNumber)
         }
     }
 
-    /// - Parameter object: resolved.
+    /// The version `null` can move from its key to the other versions at any time, and leaves a pointer then.
+    @inline(never)
+    private static func openVersion(_ permit: ObjectPermit, _ options: ReadOptions) async throws -> OpenObject {
+        let request = permit.request
+        var isMarker = false
+        var options = options
+        options.accepts = { head, _ in
+            guard permit.version == .unversioned else {
+                isMarker = head.isDeleteMarker
+                return !isMarker
+            }
+            request.versionID = Array("null".utf8)
+            return head.currentVersion == nil
+        }
+        for relocations in 0... {
+            if case .version(let id)? = permit.version { request.versionID = id.text }
+            if let object = try await permit.open(options) { return object }
+            guard !isMarker, permit.namesNullVersion, relocations < maxRelocations,
+                try await permit.relocateNullVersion()
+            else { break }
+        }
+        throw try await absence(permit, isMarker: isMarker)
+    }
+
     static func respond(with object: OpenObject) async throws -> ProxyResponse {
         let request = object.request
-        if object.options.partNumber != nil { try selectPart(of: object) }
-        try await object.unlock()
         switch object.select() {
-        case .content(let content): return try await object.send(content, S3ObjectHeaders.of(object))
+        case .content(let content):
+            return try await object.send(content, S3ObjectHeaders.of(object, contentType: content.contentType))
         case .notModified: return ProxyResponse(.notModified, S3ObjectHeaders.ofUnchanged(object))
         case .preconditionFailed: throw S3Error(.preconditionFailed)
         case .noSuchPart: throw S3Error(.invalidPartNumber)
@@ -61,9 +68,10 @@ enum S3ObjectRead {
         }
     }
 
-    private static func options(of request: ProxyRequest) throws(S3Error) -> ReadOptions {
+    static func options(of request: ProxyRequest) throws(S3Error) -> ReadOptions {
         let (call, head) = (request.s3, request.head)
         var options = ReadOptions(of: request)
+        options.isSubjectOfResponse = true
         if !call.parameters.isEmpty {
             if request.identity == nil,
                 S3ObjectHeaders.overrides.contains(where: { call.parameters.contains($0.parameter) })
@@ -89,22 +97,9 @@ enum S3ObjectRead {
         return options
     }
 
-    private static func selectPart(of object: OpenObject) throws(S3Error) {
-        let number = try object.request.s3.partNumber
-        if let part = object.view.part {
-            guard number <= part.count else { throw S3Error(.invalidPartNumber) }
-            // The part is there, and empty.
-            if part.range == nil { object.view.part?.range = 0..<0 }
-        } else if let size = object.view.size {
-            // An object that was sent whole is its own first part.
-            guard number == 1 else { throw S3Error(.invalidPartNumber) }
-            if size > 0 { object.view.part = ObjectView.Part(range: 0..<size, count: 0) }
-        }
-    }
-
     /// The error for a key or a version that has no object.
-    private static func absence(_ request: ProxyRequest, _ permit: ObjectPermit, isMarker: Bool) async throws -> S3Error
-    {
+    private static func absence(_ permit: ObjectPermit, isMarker: Bool) async throws -> S3Error {
+        let request = permit.request
         guard try await permit.mayLearnOfAbsence() else { return S3Error(.accessDenied) }
         if isMarker {
             request.s3.errorHeaders = [("x-amz-delete-marker", "true"), ("Allow", "DELETE")]
@@ -117,7 +112,7 @@ enum S3ObjectRead {
         // Tells an object that was deleted from one that never was.
         let marker =
             permit.bucket.hasVersions
-            ? try await permit.newestVersionRow().flatMap { $0.isDeletionMark ? $0 : nil } : nil
+            ? try await permit.newestVersionRow().flatMap { $0.isDeleteMarker ? $0 : nil } : nil
         request.versionID = marker.flatMap { VersionName.decode($0.name)?.id.text }
         request.s3.errorHeaders = [("x-amz-delete-marker", marker == nil ? "false" : "true")]
         return S3Error(.noSuchKey, details: [S3Error.Detail("Key", permit.key)])

@@ -12,23 +12,22 @@ enum S3ObjectWrite {
 
     static func put(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         // As at Amazon, an object has a checksum even if the client names none.
-        let isCiphertext = permit.target.replica?.description.ciphertext != nil
+        let isCiphertext = permit.plan.replica?.description.ciphertext != nil
         let body = try S3ObjectBody(request, defaultAlgorithm: isCiphertext ? nil : .crc64nvme)
         var metadata = try S3NewObject.metadata(request, permit)
         request.s3.unversionedImport?.description.describeUnversioned(&metadata)
-        if request.s3.headerGroups.hasEncryption, let requested = try Encryption.requested(by: request.head, permit) {
-            permit.target.encryption = requested
-        }
+        let requested = request.s3.headerGroups.hasEncryption ? try Encryption.requested(by: request.head, permit) : nil
         let condition = WriteCondition.ofHeaders(permit)
         try await condition?.probe()
 
-        let writer = ObjectWriter(
-            permit, metadata, length: body.payload.length.bytes, condition: condition, filter: body, digest: body.digest
-        )
+        let writer = try await ObjectWriter(
+            permit, plan: requested.map { permit.plan.encrypting(with: $0) }, metadata,
+            length: body.payload.length.bytes,
+            condition: condition, filter: body, digest: body.digest)
         let stored = try await writer.receiveBody()
 
         request.versionID = stored.version?.text
-        var headers = body.headers(for: stored, encryption: permit.target.encryption, request)
+        var headers = body.headers(for: stored, encryption: requested ?? permit.plan.encryption, request)
         if let rules = permit.bucket.lifecycle,
             let tags = try? TagSet(query: request.head.value(of: "x-amz-tagging") ?? [])
         {

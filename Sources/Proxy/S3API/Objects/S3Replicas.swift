@@ -9,7 +9,9 @@ enum S3Replicas {
         let (state, version) = try await apply(request, permit)
         var headers = request.headers()
         headers.append("x-ringfort-replica", bytes: Array(state.rawValue.utf8))
-        if let version, !version.isMarker { headers.append("ETag", bytes: Preconditions.quoted(version.visibleETag)) }
+        if let version, !version.isDeleteMarker {
+            headers.append("ETag", bytes: Preconditions.quoted(version.visibleETag))
+        }
         if let mark = version?.item(S3Item.importMark) { headers.append("x-ringfort-import", bytes: mark) }
         return ProxyResponse(.noContent, headers)
     }
@@ -23,23 +25,17 @@ enum S3Replicas {
         guard version == .version(replica.description.id) || version == nil && isDelete else {
             throw S3Error(.invalidArgument, "versionId must name the version in x-ringfort-origin.")
         }
-        let change = ReplicaChange(permit.loop, permit.target, replica)
-        guard isDelete else {
-            let metadata = try ObjectMetadata(s3: request.head, in: request.cluster)
-            return try await request.wait { change.merge(metadata, then: $0) }.get()
-        }
-        guard version == nil else { return (try await request.wait { change.delete(then: $0) }.get(), nil) }
-        let marker = ReplicaWrite(
-            loop: permit.loop, target: permit.target.forDeletion, replica: replica, isMarker: true)
-        if try await request.wait({ marker.writeMarker(then: $0) }).get() { return (.stored, nil) }
-        return try await request.wait { change.merge(ObjectMetadata(contentType: DeletionMark.contentType), then: $0) }
-            .get()
+        let change = permit.change(by: replica)
+        guard isDelete else { return try await change.merge(ObjectMetadata(s3: request.head, in: request.cluster)) }
+        guard version == nil else { return (try await change.delete(), nil) }
+        if try await permit.writeMarker(of: replica) { return (.stored, nil) }
+        return try await change.merge(ObjectMetadata(contentType: StoredType.deleteMarker))
     }
 }
 
 /// Validates a request from another site's replication, and finds out what its credential may set.
 ///
-/// It runs before the request gets its permit, whose target carries the result.
+/// It runs before the request gets its permit, whose plan carries the result.
 struct ReplicaAdmission {
     let request: ProxyRequest
     let bucket: ContainerFacts

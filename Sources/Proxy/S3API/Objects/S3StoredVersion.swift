@@ -63,8 +63,9 @@ enum S3StoredVersion {
             ObjectMetadata.linkBytes, ObjectMetadata.staticLargeObject,
         ]
         metadata.items += object.metadata.items.filter { names.contains($0.name) }
-        let (visible, whole) = (StoredType(metadata.contentType).visible, StoredType(object.contentType).whole)
-        metadata.contentType = StoredType(visible: visible, whole: whole, link: object.link).bytes
+        let visible = metadata.storedType.visible
+        metadata.contentType =
+            StoredType(visible: visible, manifest: object.storedType.manifest, link: object.link).bytes
         metadata.policy = nil
         return true
     }

@@ -42,11 +42,15 @@ enum S3WebsiteRead {
     }
 
     private static func serveObject(_ request: ProxyRequest) async throws -> ProxyResponse {
-        let object = try await S3ObjectRead.open(request, request.gate.admitObject(.getObject))
-        guard let location = object.head.item(S3Item.redirect) else {
-            return try await S3ObjectRead.respond(with: object)
+        let permit = try await request.gate.admitObject(.getObject)
+        var options = try S3ObjectRead.options(of: request)
+        options.stopsAtRedirect = true
+        do {
+            return try await S3ObjectRead.respond(with: S3ObjectRead.open(permit, options))
+        } catch let moved as WebsiteRedirect {
+            let location = moved.location
+            return redirect(to: location.first == slash ? request.baseURL + location : location, 301, request)
         }
-        return redirect(to: location.first == slash ? request.baseURL + location : location, 301, request)
     }
 
     /// Sends the website's error page, whatever the request's conditions and range; `nil` if it does not exist.
@@ -54,16 +58,14 @@ enum S3WebsiteRead {
         async throws -> ProxyResponse?
     {
         let permit = try await permitToRead(key, in: bucket, request)
-        guard let page = try await permit.open(ReadOptions(of: request)), try await page.follow() else { return nil }
-        try await page.resolve()
-        try await page.unlock()
+        guard let page = try await permit.open(ReadOptions(of: request)) else { return nil }
         request.objectSize = page.view.size
         return try await page.send(.whole, S3ObjectHeaders.of(page), status: HTTPStatus(rawValue: UInt16(status)))
     }
 
     private static func isReadable(_ key: [UInt8], in bucket: ContainerFacts, _ request: ProxyRequest) async -> Bool {
         guard let permit = try? await permitToRead(key, in: bucket, request) else { return false }
-        return (try? await permit.loop.find(permit.target)) != nil
+        return (try? await permit.record()) != nil
     }
 
     private static func permitToRead(_ key: [UInt8], in bucket: ContainerFacts, _ request: ProxyRequest) async throws

@@ -19,8 +19,7 @@ enum HardLink {
         }
         let own = headers.filter { item in !inherited.contains { $0.name == item.name } }
         let writer = try await FileUpload.open(name, inherited + own, length: source.head.size, for: request)
-        if source.reply.body == nil { try await pump(source, into: writer) }
-        return try await writer.finish(with: source.reply.body)
+        return try await source.copyStoredBytes(to: writer)
     }
 
     private static func open(_ name: ObjectName, storedSince earliest: Timestamp, for request: ProxyRequest)
@@ -28,27 +27,14 @@ enum HardLink {
     {
         var options = ReadOptions.forCopy
         options.wantsLink = true
-        guard let object = try await request.gate.permit(.getObject, on: name).open(options),
-            object.reply.timestamp >= earliest, try await object.follow(), object.reply.timestamp >= earliest
+        options.keepsPointer = true
+        options.accepts = { _, timestamp in timestamp >= earliest }
+        guard let found = try await request.gate.permit(.getObject, on: name).find(options), found.timestamp >= earliest
         else { throw OperationError(.notFound) }
         // Another client has replaced the file with something that an archive never stores.
-        guard object.head.link == nil, !object.head.isStaticManifest else { throw OperationError(.conflict) }
-        do { try await object.unlock() } catch let problem as EncryptionProblem {
-            throw OperationError(problem == .unavailable ? .unavailable : .conflict)
+        guard found.head.link == nil, !found.head.isStaticManifest else { throw OperationError(.conflict) }
+        do { return try await found.open() } catch let error as OperationError where error.problem != nil {
+            throw OperationError(error.problem == .unavailable ? .unavailable : .conflict)
         }
-        return object
-    }
-
-    /// Returns when the writer has all bytes, or has failed.
-    private static func pump(_ source: OpenObject, into writer: ObjectWriter) async throws {
-        var stream: (any BodyStream)?
-        defer { stream.take()?.cancel() }
-        let isReadable: Bool = try await source.request.waitWhileConnected { end in
-            writer.onEnd = { end(true) }
-            writer.upload?.onPause = { isPaused in if isPaused { stream?.pause() } else { stream?.resume() } }
-            stream = source.stream(0..<source.head.size, onChunk: { writer.upload?.write($0) }, onEnd: end)
-            stream?.resume()
-        }
-        guard isReadable else { throw OperationError(.unavailable) }
     }
 }

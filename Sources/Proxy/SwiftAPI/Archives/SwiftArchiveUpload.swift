@@ -36,7 +36,7 @@ enum SwiftArchiveUpload {
         } catch let problem as TarProblem {
             let cause = problem == .damaged ? "the compressed data is damaged" : problem.rawValue
             failure = OperationError(.invalid, "Invalid Tar File: \(cause)")
-        } catch let error as OperationError {
+        } catch let error as OperationError where error.cause == nil {
             failure = error
         } catch {
             await spool?.discard()
@@ -54,9 +54,10 @@ enum SwiftArchiveUpload {
         let archive = ArchiveBody(request, format) {
             guard let chunk = try await request.nextChunk() else { return nil }
             try await spool.append(chunk) { length in
-                do { try await admit(length, in: spool, forAnyOf: &names, request) } catch let failure as StorageFailure
-                {
-                    throw request.operationError(failure)
+                do {
+                    try await admit(length, in: spool, forAnyOf: &names, request)
+                } catch let error as OperationError where error.cause != .disconnect {
+                    throw request.operationError(error)
                 }
             }
             return chunk
@@ -81,7 +82,7 @@ enum SwiftArchiveUpload {
                 return try await request.gate.permit(.putObject, on: name).checkRoom(for: length)
             } catch let error as OperationError where error.kind == .forbidden || error.kind == .notFound {
                 if names.count == 1 { break }
-            } catch let failure as StorageFailure where WriteRefusal(failure) != nil && names.count > 1 {}
+            } catch let error as OperationError where error.cause == .bucketRule && names.count > 1 {}
             try request.checkConnected()
             names.removeFirst()
         }

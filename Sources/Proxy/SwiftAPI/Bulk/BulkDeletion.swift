@@ -83,19 +83,18 @@ final class BulkDeletion {
 
     private func deleteObject(_ name: ObjectName, version: VersionID?) async throws {
         let permit = try await request.gate.permit(.deleteObject, on: name, version: version.map { .version($0) })
-        let outcome: ObjectRemoval.Outcome = await request.wait { then in
-            guard let version else { return ObjectRemoval.run(permit.loop, permit.target, completion: then) }
-            ObjectRemoval.run(permit.loop, permit.target, version) { outcome, _ in then(outcome) }
-        }
-        switch outcome {
-        case .removed: return
-        case .missing: throw OperationError(.notFound)
-        case .conditionFailed: throw OperationError(.preconditionFailed)
-        case .refused(let error): throw error
-        case .unavailable(let failure):
+        let deletion: Deletion
+        do {
+            deletion =
+                if let version { try await permit.deletion.run(version: version) } else {
+                    try await permit.deletion.run()
+                }
+        } catch {
+            guard let failure = error.deletionFailure else { throw error }
             request.log(failure)
             throw OperationError(.unavailable)
         }
+        if case .missing = deletion { throw OperationError(.notFound) }
     }
 
     private func record(_ item: Item, _ error: OperationError?) {

@@ -16,15 +16,14 @@ enum FileUpload {
             put: headers, object: name.object, now: request.timestamps.datingTicks, constraints: request.constraints)
         let permit = try await request.gate.permit(
             .putObject, on: name, length: length ?? 0, expires: metadata.deleteAt != nil)
-        return ObjectWriter(permit, metadata, length: length, condition: .absence(permit, ifAskedBy: request.head))
+        return try await ObjectWriter(
+            permit, metadata, length: length, condition: .absence(permit, ifAskedBy: request.head))
     }
 
     /// What the client is told of a file that was not stored. Unlike in a PUT, a problem with a key becomes 503.
     static func error(for error: any Error, of request: ProxyRequest) -> OperationError {
-        guard let failure = error as? StorageFailure, WriteRefusal(failure) == nil else {
-            return request.operationError(error)
-        }
-        request.log(failure)
+        guard let error = error as? OperationError, error.problem != nil else { return request.operationError(error) }
+        request.log(error.asFailure)
         return OperationError(.unavailable)
     }
 }

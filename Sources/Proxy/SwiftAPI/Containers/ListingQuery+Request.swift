@@ -49,12 +49,12 @@ extension ListingQuery {
 extension StoredType {
     /// The further fields that a listing has for large objects, symlinks and objects with versions.
     func listed(_ name: [UInt8], in container: TableHead) -> [ListingRenderer.Field] {
-        guard whole != nil || link != nil || version != nil else { return [] }
+        guard manifest != nil || link != nil || pointer != nil else { return [] }
         var fields: [ListingRenderer.Field] = []
-        if let etag = whole?.etag ?? link?.largeETag ?? version?.largeETag {
+        if let etag = manifest?.etag ?? link?.largeETag ?? pointer?.largeETag {
             fields.append(.text("slo_etag", Preconditions.quoted(etag)))
         }
-        if let id = version.flatMap({ VersionID(parsing: $0.id) }) {
+        if let id = pointer.flatMap({ VersionID(parsing: $0.id) }) {
             let path = id.location(account: container.account, container: container.container, object: name)
             fields.append(.text("symlink_path", path))
             fields.append(.flag("version_symlink", true))

@@ -10,7 +10,7 @@ enum SwiftAccounts {
     static func get(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
         let query = try ListingQuery(of: request, kind: .account)
         let page = request.head.method == .head ? nil : try await permit.list(query.list(permit.table))
-        let state = if let page { page.state } else { try await permit.loop.read(permit.table) }
+        let state = if let page { page.state } else { try await permit.readState() }
         guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(.gone, request) }
         let headers = headers(of: try await permit.recount(state), permit)
         guard let page else { return query.responseToHead(headers) }
@@ -37,35 +37,24 @@ enum SwiftAccounts {
     static func write(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
         let turn = try await permit.takeTurn()
         defer { withExtendedLifetime(turn) {} }
-        let (loop, table, isPut) = (permit.loop, permit.table, request.head.method == .put)
         let rights = MetadataUpdate.Rights(of: request, isOwner: permit.isOwner)
         let update = try MetadataUpdate(account: request.head, rights: rights, constraints: request.constraints)
-        let refusal: HTTPStatus = isPut ? .forbidden : .notFound
+        let refusal: HTTPStatus = request.head.method == .put ? .forbidden : .notFound
 
-        let state = try await loop.read(table)
+        let state = try await permit.readState()
         guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(refusal, request) }
-        try await request.wait { (then: @escaping (StorageFailure?) -> Void) in
-            MetadataCompaction.runIfDue(loop, table, state, failed: then) { then(nil) }
-        }.check()
+        try await permit.compactMetadata(state)
         _ = try update.applied(
             to: state.head.map(request.linkKeys.visibleItems) ?? [], constraints: request.constraints)
         guard state.head?.hasRoom(forCustom: update.stored) ?? true else {
             throw OperationError(.invalid, "Too many metadata items and quotas")
         }
         request.audit.note(changes: update.stored)
-        let metadata = try request.linkKeys.stored(update.stored, table, replacing: state.head)
-        let outcome = await request.wait {
-            TableChanges.update(
-                loop, table, creates: true, policy: UpdateTable.anyPolicy, metadata: metadata, completion: $0)
-        }
-        // The cached facts of its containers include its quotas.
-        request.gateway.facts.removeAll()
-
-        switch outcome {
+        let metadata = try request.linkKeys.stored(update.stored, permit.table, replacing: state.head)
+        switch try await permit.update(metadata) {
         case .stored(_, let isNew): return MetadataUpdate.response(to: request, isNew: isNew)
         case .deleted: return recentlyDeleted(refusal, request)
         case .missing, .notEmpty, .policyConflict: throw OperationError(.notFound)
-        case .unavailable(let failure): throw failure
         }
     }
 
@@ -73,7 +62,7 @@ enum SwiftAccounts {
     static func delete(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
         // As in OpenStack Swift: a DELETE with a query was meant to do something less drastic.
         guard SwiftPath.query(of: request.head.pathAndQuery).isEmpty else { throw OperationError(.invalid) }
-        let state = try await permit.loop.read(permit.table)
+        let state = try await permit.readState()
         guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(.notFound, request) }
         guard state.isLive else { throw OperationError(.notFound) }
         // The reaper keeps locked versions, but in a deleted account nobody could read them or lift their holds.
@@ -82,13 +71,8 @@ enum SwiftAccounts {
                 .conflict, "The container \(name) has object lock or a locked version. Delete it first.")
         }
 
-        let outcome = await request.wait { TableChanges.delete(permit.loop, permit.table, completion: $0) }
-        request.gateway.facts.removeAll()
-        switch outcome {
-        case .stored: return ProxyResponse(.noContent, request.htmlHeaders())
-        case .missing, .deleted, .notEmpty, .policyConflict: throw OperationError(.notFound)
-        case .unavailable(let failure): throw failure
-        }
+        try await permit.delete()
+        return ProxyResponse(.noContent, request.htmlHeaders())
     }
 
     private static func headers(of state: TableState, _ permit: AccountPermit) -> ResponseHeaders {

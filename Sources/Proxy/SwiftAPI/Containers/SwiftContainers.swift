@@ -48,7 +48,7 @@ enum SwiftContainers {
         let metadata = try request.linkKeys.stored(update.stored, permit.table, replacing: head)
         var isNew = false
         if isPut {
-            let dialect = head == nil ? permit.loop.items(for: permit.loop.standardDialect) : []
+            let dialect = head == nil ? permit.items(for: permit.standardDialect) : []
             isNew = try await permit.create(policy: policy, metadata: metadata + dialect, after: state)
         } else {
             try await permit.update(metadata, after: state)
@@ -100,7 +100,7 @@ enum SwiftContainers {
                 let value = try? ObjectRowValue(decoding: row.value)
                 let type = StoredType(value?.contentType ?? [])
                 renderer.object(
-                    name: row.name, hash: type.version?.etag ?? ByteText.hex(value?.etag ?? []),
+                    name: row.name, hash: type.pointer?.etag ?? ByteText.hex(value?.etag ?? []),
                     bytes: UInt64(clamping: type.size(of: row.bytes)), contentType: type.visible,
                     lastModified: ObjectDate(row.timestamp, now: now).ticks, also: type.listed(row.name, in: head),
                     into: &body)
@@ -146,7 +146,7 @@ enum SwiftContainers {
 
     /// Applies `BlockPublicAcls` and the `Deny` statements of policies to each changed header.
     private static func refuseIfDenied(_ update: MetadataUpdate, _ head: TableHead?, _ permit: BucketPermit) throws {
-        guard permit.loop.swiftEnforcesPolicies else { return }
+        guard permit.swiftEnforcesPolicies else { return }
         for change in update.changes {
             let opensAccess = accessHeaders.contains { change.name.hasPrefixIgnoringCase($0) }
             let isWrite = change.name.equals("X-Container-Write")

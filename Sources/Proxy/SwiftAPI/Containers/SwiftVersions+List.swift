@@ -10,25 +10,17 @@ extension SwiftVersions {
         let (query, marker) = try parseListing(request)
         let conditions = query.conditions(given: request.swift.parameters)
         let limit = min(query.limit, ListTable.maximumLimit - 1)
-        let queries = VersionListing.questions(query.list(permit.table), limit: limit, after: marker)
+        let queries = VersionListing.queries(query.list(permit.table), limit: limit, after: marker)
 
         let page = try await permit.list(queries.names, conditions: conditions)
         guard let head = page.state.head else { throw OperationError(.notFound) }
         let entries = try page.entries()
         let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
-        let versions: Result<VersionListing.Page, any Error> = await request.wait { finish in
-            VersionListing.readVersions(queries.versions, beside: names) { query, then in
-                request.spawn {
-                    do { then(try await permit.list(query, conditions: conditions).entries()) } catch {
-                        finish(.failure(error))
-                    }
-                }
-            } then: {
-                finish(.success($0))
-            }
+        let versions = try await VersionListing.readVersions(queries.versions, beside: names) {
+            try await permit.list($0, conditions: conditions).entries()
         }
         let listing = VersionListing(
-            names: names, versions: try versions.get(), limit: limit, isReversed: query.isReversed, marker: marker)
+            names: names, versions: versions, limit: limit, isReversed: query.isReversed, marker: marker)
 
         var headers = SwiftContainers.headers(of: head, page.state, permit)
         headers.append("Content-Type", ListingFormat.json.contentType)
@@ -78,7 +70,7 @@ extension SwiftVersions {
                 ]
                 renderer.object(
                     name: name, hash: ByteText.hex(value?.etag ?? []),
-                    bytes: UInt64(clamping: type.whole?.size ?? row.bytes), contentType: type.visible,
+                    bytes: UInt64(clamping: type.manifest?.size ?? row.bytes), contentType: type.visible,
                     lastModified: ObjectDate(row.timestamp, now: now).ticks, also: fields + type.listed(name, in: head),
                     into: &body)
             }

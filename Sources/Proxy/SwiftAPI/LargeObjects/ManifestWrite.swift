@@ -24,6 +24,8 @@ struct ManifestWrite {
     /// Of the whole object, if the client has sent one.
     var expectedETag: [UInt8]?
     var condition: WriteCondition?
+    /// Whether its event is that of a copy.
+    var isCopy = false
 
     /// What is stored under each name, which a manifest may use more than once.
     private typealias Lookups = [ObjectName: Result<FoundSegment, OperationError>]
@@ -39,12 +41,7 @@ struct ManifestWrite {
         var metadata = metadata
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
         metadata.items.removeAll { $0.name == S3Item.encryption }
-        if let encryption {
-            let lock = try await request.waitWhileConnected {
-                permit.loop.makeManifestLock(for: encryption, in: permit.target.account, by: request, then: $0)
-            }
-            metadata.items.append(try lock.mapError(\.failure).get())
-        }
+        if let encryption { metadata.items.append(try await permit.manifestLock(for: encryption)) }
         guard let (text, whole) = StaticManifest.encode(entries) else {
             throw OperationError(.invalid, "The segments are larger than any object may be")
         }
@@ -53,8 +50,8 @@ struct ManifestWrite {
         if let expectedETag, !expectedETag.isEmpty, expectedETag != whole.etag {
             throw OperationError(.checksumMismatch)
         }
-        metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
-        let timestamp = try await ReferenceWrite.run(permit, metadata, body: text, condition: condition)
+        metadata.contentType = StoredType(visible: metadata.contentType[...], manifest: whole).bytes
+        let timestamp = try await ReferenceWrite.run(permit, metadata, body: text, condition: condition, isCopy: isCopy)
         return (Preconditions.quoted(whole.etag), timestamp)
     }
 
@@ -70,10 +67,9 @@ struct ManifestWrite {
         }
         var lookups = Lookups()
         try await request.forEach(names.count, width: Self.maxConcurrentLookups) { index in
-            let read = LinkedRead(permit.loop, wanted: .head, find: request.gate.linkFinder)
-            defer { read.end() }
-            let result = try await request.waitWhileConnected { read.start(names[index], completion: $0) }
-            lookups[names[index]] = result.map { FoundSegment($0, for: permit.target) }
+            var walk = LinkWalk()
+            let result = try await request.gate.findLinkedObject(names[index], &walk)
+            lookups[names[index]] = result.map { FoundSegment($0.head, $0.timestamp, default: permit.plan.encryption) }
         }
         return lookups
     }
@@ -84,13 +80,13 @@ struct ManifestWrite {
     ) {
         var problems: [(path: [UInt8], status: String)] = []
         var entries: [StaticManifest.Entry] = []
-        var encryption = permit.target.encryption
-        let required = permit.loop.requiredEncryption(in: permit.target.account)
+        var encryption = permit.plan.encryption
+        let required = permit.requiredEncryption
         for (index, part) in manifest.parts.enumerated() {
             switch part {
             case .bytes(let bytes):
                 // A manifest is never encrypted.
-                if permit.target.encryption != nil { problems.append((Array("Index \(index)".utf8), Self.unprotected)) }
+                if permit.plan.encryption != nil { problems.append((Array("Index \(index)".utf8), Self.unprotected)) }
                 entries.append(StaticManifest.Entry(Segment(.bytes(bytes))))
             case .object(let part):
                 let path = PercentEncoding.encoded(part.path)
@@ -123,15 +119,15 @@ private struct FoundSegment {
     let isProtected: Bool
     let isEncrypted: Bool
 
-    init(_ found: LinkedRead.Found, for manifest: ObjectTarget) {
-        let type = StoredType(found.object.contentType)
-        size = type.whole?.size ?? found.object.size
-        etag = type.whole?.etag ?? ByteText.hex(found.object.etag)
-        isManifest = type.whole != nil
+    init(_ head: ObjectHead, _ timestamp: Timestamp, default encryption: Encryption?) {
+        let type = StoredType(head.contentType)
+        size = type.manifest?.size ?? head.size
+        etag = type.manifest?.etag ?? ByteText.hex(head.etag)
+        isManifest = type.manifest != nil
         contentType = Array(type.visible)
-        modified = found.reply.timestamp.ticks
-        isProtected = SegmentEncryption.allows(found.object, default: manifest.encryption)
-        isEncrypted = found.object.bodyLock != nil
+        modified = timestamp.ticks
+        isProtected = SegmentEncryption.allows(head, default: encryption)
+        isEncrypted = head.bodyLock != nil
     }
 
     func problems(as part: ManifestRequest.ObjectPart, isLast: Bool) -> [String] {

@@ -66,17 +66,19 @@ enum SwiftManifestDeletion {
     )? {
         var options = ReadOptions(of: permit.request)
         (options.wantsLink, options.wantsNewest) = (true, false)
-        guard let object = try await permit.open(options), try await object.follow() else {
-            throw OperationError(.notFound, "SLO manifest not found")
+        let found: FoundObject?
+        do { found = try await permit.find(options) } catch let error as OperationError where error.kind == .notFound {
+            found = nil
         }
+        guard let object = found else { throw OperationError(.notFound, "SLO manifest not found") }
         // The parts of a multipart upload are deleted with their object.
-        guard StoredType(object.head.contentType).whole?.upload == nil else { return nil }
+        guard object.head.upload == nil else { return nil }
         guard object.head.isStaticManifest else { throw notAManifest }
         // A locked version stays, so its segments do too.
         guard !object.head.isLocked(bypassing: false, now: permit.request.timestamps.trustedSeconds) else { return nil }
-        let text = try await object.readAll()
+        let text = try await object.readManifest()
         guard let segments = LeftSegments.objects(in: Array(text.readableBytesView)) else {
-            throw StorageFailure(.corrupt, "a manifest can't be read")
+            throw OperationError(StorageFailure(.corrupt, "a manifest can't be read"))
         }
         return (text, segments)
     }
@@ -89,12 +91,12 @@ enum SwiftManifestDeletion {
             // From here on the client's leaving changes nothing: a manifest must not outlast its segments.
             try await permit.queueSegments(of: text)
         }
-        let outcome: ObjectRemoval.Outcome = await request.wait { then in
-            guard case .version(let id)? = permit.version else {
-                return ObjectRemoval.run(permit.loop, permit.target, completion: then)
+        let outcome =
+            if case .version(let id)? = permit.version {
+                try await permit.deletion.run(version: id)
+            } else {
+                try await permit.deletion.run()
             }
-            ObjectRemoval.run(permit.loop, permit.target, id) { outcome, _ in then(outcome) }
-        }
         return try SwiftObjectDeletion.response(to: request, for: outcome)
     }
 

@@ -13,14 +13,13 @@ enum SwiftObjectCopy {
     /// The source comes first: whoever may not read it, or finds nothing there, learns nothing of the destination.
     static func run(_ request: ProxyRequest) async throws -> ProxyResponse {
         let (origin, destination) = try names(request)
-        let source = try await open(origin, request)
-        defer { withExtendedLifetime(source) {} }
+        let source = try await find(origin, request)
         request.swift.copySource = source.name
         if let link = source.head.link { return try await copyLink(link, of: source, to: destination) }
 
         let permit = try await request.gate.permit(.putObject, on: destination)
         guard source.options.wantsManifest else { return try await copyBytes(of: source, permit) }
-        guard StoredType(source.head.contentType).whole?.upload == nil else {
+        guard source.head.upload == nil else {
             throw OperationError(
                 .conflict, "This object's segments are deleted with it: copy it without multipart-manifest=get")
         }
@@ -42,45 +41,36 @@ enum SwiftObjectCopy {
         return (source, path)
     }
 
-    private static func open(_ name: ObjectName, _ request: ProxyRequest) async throws -> OpenObject {
+    private static func find(_ name: ObjectName, _ request: ProxyRequest) async throws -> FoundObject {
         let permit = try await request.gate.permit(.getObject, on: name, version: try? request.swift.version)
         // An invalid version is reported only to those who may read the object.
         _ = try request.swift.version
-        guard let source = try await permit.open(request.swift.readOptions(.forCopy)) else {
-            throw SwiftObjectRead.missing(request)
-        }
-        guard source.head.contentType != DeletionMark.contentType,
-            source.head.currentVersion == nil || !permit.namesNullVersion, try await source.follow()
-        else { throw OperationError(.notFound) }
-        return source
+        return try await permit.findSourceOfCopy(request.swift.readOptions(.forCopy))
     }
 
-    private static func copyBytes(of source: OpenObject, _ permit: ObjectPermit) async throws -> ProxyResponse {
+    private static func copyBytes(of source: FoundObject, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let request = permit.request
-        try await source.resolve()
-        try await source.unlock()
+        let object = try await source.open()
         let conditions = Preconditions(request.head).ofCopySource
-        guard conditions.evaluate(etag: source.view.etag, modified: source.date) == .proceed
+        guard conditions.evaluate(etag: object.view.etag, modified: object.date) == .proceed
         else { throw OperationError(.preconditionFailed) }
-        let copy = ObjectCopy(source, to: permit)
-        copy.condition = .absence(permit, ifAskedBy: request.head)
-        copy.range = try range(of: source.view, request.head)
+        let range = try range(of: object.view, request.head)
         let metadata = try await metadata(of: source, permit, keepsManifest: source.options.wantsManifest)
-        let stored = try await copy.run(metadata)
+        let copy = ObjectCopy.Request(metadata, range: range, condition: .absence(permit, ifAskedBy: request.head))
+        let stored = try await ObjectCopy(copy, from: object, to: permit).run().stored
         request.versionID = stored.version?.text
         return response(source, metadata, etag: ByteText.hex(stored.etag), stored.timestamp)
     }
 
-    private static func copyManifest(of source: OpenObject, _ permit: ObjectPermit) async throws -> ProxyResponse {
+    private static func copyManifest(of source: FoundObject, _ permit: ObjectPermit) async throws -> ProxyResponse {
         try await permit.reserve(source.head.size)
-        guard let manifest = ManifestRequest(stored: Array(try await source.readAll().readableBytesView)) else {
+        guard let manifest = ManifestRequest(stored: Array(try await source.readManifest().readableBytesView)) else {
             throw OperationError(.unavailable)
         }
         let metadata = try await metadata(of: source, permit)
-        permit.target.creation = .copy
         do {
             let condition = WriteCondition.absence(permit, ifAskedBy: permit.request.head)
-            let write = ManifestWrite(permit: permit, metadata: metadata, condition: condition)
+            let write = ManifestWrite(permit: permit, metadata: metadata, condition: condition, isCopy: true)
             let (etag, timestamp) = try await write.run(manifest)
             return response(source, metadata, etag: etag, timestamp)
         } catch let invalid as InvalidSegments {
@@ -88,7 +78,7 @@ enum SwiftObjectCopy {
         }
     }
 
-    private static func copyLink(_ link: StoredType.Link, of source: OpenObject, to destination: ObjectName)
+    private static func copyLink(_ link: ObjectKind.Link, of source: FoundObject, to destination: ObjectName)
         async throws -> ProxyResponse
     {
         let permit = try await source.request.gate.permit(.putObject, on: destination, length: 0)
@@ -100,7 +90,7 @@ enum SwiftObjectCopy {
         return response(source, metadata, etag: SwiftSymlinks.emptyETag, timestamp)
     }
 
-    private static func metadata(of source: OpenObject, _ permit: ObjectPermit, keepsManifest: Bool = false)
+    private static func metadata(of source: FoundObject, _ permit: ObjectPermit, keepsManifest: Bool = false)
         async throws -> ObjectMetadata
     {
         let request = source.request
@@ -129,7 +119,7 @@ enum SwiftObjectCopy {
 
     /// - Parameter etag: as the header shows it.
     private static func response(
-        _ source: OpenObject, _ metadata: ObjectMetadata, etag: [UInt8], _ timestamp: Timestamp
+        _ source: FoundObject, _ metadata: ObjectMetadata, etag: [UInt8], _ timestamp: Timestamp
     ) -> ProxyResponse {
         var headers = SwiftObjectWrite.headers(etag: etag, timestamp, source.request)
         let name = source.name

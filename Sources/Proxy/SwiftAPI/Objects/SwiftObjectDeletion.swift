@@ -9,28 +9,19 @@ enum SwiftObjectDeletion {
         if request.head.first("if-match")?.isEmpty == false {
             return try response(to: request, for: await deleteIfMatching(permit, expiry: expiry))
         }
-        let outcome = await request.wait {
-            ObjectRemoval.run(permit.loop, permit.target, ifDeleteAt: expiry, completion: $0)
-        }
-        return try response(to: request, for: outcome)
+        return try response(to: request, for: await permit.deletion.run(ifDeleteAt: expiry))
     }
 
-    private static func deleteIfMatching(_ permit: ObjectPermit, expiry: Int64?) async throws -> ObjectRemoval.Outcome {
-        let (request, loop, given) = (permit.request, permit.loop, Preconditions(permit.request.head))
-        func matches(_ object: ObjectHead) -> Bool {
-            given.allowsWrite(over: object.visibleETag) && (expiry == nil || object.deleteAt == expiry)
+    private static func deleteIfMatching(_ permit: ObjectPermit, expiry: Int64?) async throws -> Deletion {
+        let given = Preconditions(permit.request.head)
+        func matches(_ record: ObjectRecord) -> Bool {
+            given.allowsWrite(over: record.head.visibleETag) && (expiry == nil || record.head.deleteAt == expiry)
         }
-        guard permit.target.versioning.isArchive else {
-            return await request.wait {
-                ReservedDeletion.run(loop, permit.target, if: { object, _ in matches(object) }, completion: $0)
-            }
-        }
+        guard permit.plan.versioning.isArchive else { return try await permit.deletion.runReserved(if: matches) }
         // Archiving takes longer than a key can be reserved.
-        guard let found = try await loop.find(permit.target) else { throw OperationError(.notFound) }
-        guard matches(found.head) else { return .conditionFailed }
-        return await request.wait {
-            ObjectRemoval.run(loop, permit.target, ifChanged: found.reply.timestamp, completion: $0)
-        }
+        guard let record = try await permit.record() else { throw OperationError(.notFound) }
+        guard matches(record) else { throw OperationError.conditionFailed }
+        return try await permit.deletion.run(ifChanged: record.reply.timestamp)
     }
 
     /// The value of `X-If-Delete-At`.
@@ -41,19 +32,16 @@ enum SwiftObjectDeletion {
     }
 
     /// Throws unless something was deleted.
-    static func response(to request: ProxyRequest, for outcome: ObjectRemoval.Outcome) throws -> ProxyResponse {
-        switch outcome {
-        case .removed(let timestamp, let version):
-            request.versionID = version?.text ?? request.versionID
+    static func response(to request: ProxyRequest, for deletion: Deletion) throws -> ProxyResponse {
+        switch deletion {
+        case .removed(let timestamp, let marker):
+            request.versionID = marker?.text ?? request.versionID
             var headers = request.htmlHeaders()
             headers.append("X-Timestamp", bytes: SwiftTimestamp.header(timestamp.ticks))
             return ProxyResponse(.noContent, headers)
-        case .missing(let version):
-            request.versionID = version?.text ?? request.versionID
+        case .missing(let marker):
+            request.versionID = marker?.text ?? request.versionID
             throw OperationError(.notFound)
-        case .conditionFailed: throw OperationError(.preconditionFailed)
-        case .refused(let error): throw error
-        case .unavailable(let failure): throw failure
         }
     }
 }

@@ -11,18 +11,22 @@ enum SwiftObjectRead {
         return try await respond(with: object)
     }
 
-    static func options(of request: ProxyRequest) -> ReadOptions { request.swift.readOptions(ReadOptions(of: request)) }
+    static func options(of request: ProxyRequest) -> ReadOptions {
+        var options = request.swift.readOptions(ReadOptions(of: request))
+        options.isSubjectOfResponse = true
+        return options
+    }
 
     /// The error if there is no object.
     static func missing(_ request: ProxyRequest) -> OperationError { Preconditions(request.head).missingError }
 
-    /// Follows links, and responds as far as the request's conditions and range allow.
+    /// Responds as far as the request's conditions and range allow.
     static func respond(with object: OpenObject) async throws -> ProxyResponse {
-        guard try await object.follow(reportsPlace: true) else { throw missing(object.request) }
-        try await object.resolve()
-        try await object.unlock()
         let selection = object.select()
-        var headers = headers(of: object.head, object.view, modified: object.modified, object.request)
+        let contentType =
+            if case .content(let content) = selection { content.contentType } else { ArraySlice<UInt8>?.none }
+        var headers = headers(
+            of: object.head, object.view, modified: object.modified, contentType: contentType, object.request)
         switch selection {
         case .notModified: return ProxyResponse(.notModified, headers)
         case .preconditionFailed:
@@ -40,11 +44,14 @@ enum SwiftObjectRead {
     }
 
     /// The headers that describe an object, whatever was asked of it.
-    static func headers(of object: ObjectHead, _ view: ObjectView, modified: Timestamp, _ request: ProxyRequest)
-        -> ResponseHeaders
-    {
+    ///
+    /// - Parameter contentType: of the response, if that is not the object's.
+    static func headers(
+        of object: ObjectHead, _ view: ObjectView, modified: Timestamp, contentType: ArraySlice<UInt8>? = nil,
+        _ request: ProxyRequest
+    ) -> ResponseHeaders {
         var headers = request.headers(capacity: 640)
-        view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
+        (contentType ?? view.contentType).withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         if view.isLarge {
             headers.append("Etag", bytes: Preconditions.quoted(view.etag))
             if object.isStaticManifest { headers.append("X-Manifest-Etag", bytes: ByteText.hex(object.etag)) }

@@ -14,11 +14,11 @@ enum SwiftObjectUpdate {
             request.head, now: request.timestamps.datingTicks, constraints: request.constraints)
         try await checkManifest(in: given, permit)
 
-        var object = try await update(permit.target, with: given, permit)
+        var object = try await update(nil, with: given, permit)
         if let version = object.currentVersion {
             // The expiry belongs to the key. The version gets the rest, and stays when the key expires.
             let keyExpiry = given.deleteAt.take()
-            object = try await update(permit.target.version(version), with: given, keyExpiry: keyExpiry, permit)
+            object = try await update(version, with: given, keyExpiry: keyExpiry, permit)
         }
         if let link = object.link { return redirect(along: link, permit) }
         try await permit.queueForRemotes()
@@ -27,43 +27,35 @@ enum SwiftObjectUpdate {
 
     /// Checks a new `X-Object-Manifest` ahead, because the key is updated before its version could refuse it.
     private static func checkManifest(in given: ObjectHeaders, _ permit: ObjectPermit) async throws {
-        let (loop, bucket) = (permit.loop, permit.bucket)
         guard let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value else { return }
-        var object = try await loop.find(permit.target)?.head
-        if let version = object?.currentVersion { object = try await loop.find(permit.target.version(version))?.head }
+        var object = try await permit.record()?.head
+        if let version = object?.currentVersion { object = try await permit.record(of: version)?.head }
         guard let object, prefix != object.dynamicManifest else { return }
-        guard !object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else {
-            throw ObjectRemoval.locked
-        }
-        guard bucket.encryption != nil else { return }
-        try await permit.request.wait { SegmentEncryption.check(manifest: prefix, in: bucket, loop, then: $0) }.check()
+        guard !object.isLocked(by: permit.request.timestamps) else { throw OperationError.locked }
+        try await permit.checkSegmentEncryption(of: prefix)
     }
 
-    /// Updates a key or a version, and returns what was there.
+    /// Updates a version, or else the key, and returns what was there.
     ///
     /// - Parameter keyExpiry: the new expiry of the key, which its current version records.
     private static func update(
-        _ place: ObjectTarget, with given: ObjectHeaders, keyExpiry: UInt64? = nil, _ permit: ObjectPermit
+        _ version: VersionID?, with given: ObjectHeaders, keyExpiry: UInt64? = nil, _ permit: ObjectPermit
     ) async throws -> ObjectHead {
-        let (request, loop) = (permit.request, permit.loop)
+        let timestamps = permit.request.timestamps
         var found: ObjectHead?
         var isRefused = false
-        let change = { (reply: ObjectReply) -> ObjectHead? in
-            guard let object = permit.live(reply) else { return nil }
+        let isStored = try await permit.updateHead(of: version, at: permit.request.swift.signedTime) { record in
+            let object = record.head
             found = object
-            guard let changed = applying(given, to: object, isLocked: ObjectRemoval.isLocked(object, loop)) else {
+            guard let changed = applying(given, to: object, isLocked: object.isLocked(by: timestamps)) else {
                 isRefused = true
                 return nil
             }
             guard object.currentVersion == nil, permit.bucket.hasVersions else { return changed }
-            return changed.with(keyExpiry: keyExpiry).changed(.metadata, at: loop.timestamps.next())
+            return changed.with(keyExpiry: keyExpiry).changed(.metadata, at: timestamps.next())
         }
-        let outcome = await request.wait {
-            ObjectChanges.update(loop, place, at: request.swift.signedTime, change: change, completion: $0)
-        }
-        if case .unavailable(let failure) = outcome { throw failure }
-        if case .stored = outcome, let found { return found }
-        throw isRefused ? ObjectRemoval.locked : OperationError(.notFound)
+        guard isStored, let found else { throw isRefused ? OperationError.locked : OperationError(.notFound) }
+        return found
     }
 
     /// `nil` if the lock forbids the change: a locked object must not expire, or come to stand for other bytes.
@@ -81,7 +73,7 @@ enum SwiftObjectUpdate {
     }
 
     /// The symlink has the metadata now, which may not be what the client wanted.
-    private static func redirect(along link: StoredType.Link, _ permit: ObjectPermit) -> ProxyResponse {
+    private static func redirect(along link: ObjectKind.Link, _ permit: ObjectPermit) -> ProxyResponse {
         var headers = permit.request.htmlHeaders()
         headers.append("Location", bytes: link.location(from: permit.target.account))
         if let etag = link.etag { headers.append("X-Symlink-Target-Etag", bytes: etag) }

@@ -13,7 +13,7 @@ enum SwiftObjectWrite {
         let condition = try condition(of: request, permit)
         try await condition?.probe()
 
-        let writer = ObjectWriter(
+        let writer = try await ObjectWriter(
             permit, metadata, length: length.bytes, condition: condition, filter: ExpectedETag(request.head),
             timestamp: request.swift.signedTime)
         let stored = try await writer.receiveBody()

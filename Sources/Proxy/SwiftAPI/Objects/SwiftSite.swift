@@ -11,9 +11,9 @@ enum SwiftSite {
         guard let pages = SitePages(of: permit.bucket, for: request) else {
             return try await SwiftObjectRead.get(request, permit)
         }
-        if let object = try await permit.open(SwiftObjectRead.options(of: request)), !pages.site.isFolder(object.head) {
-            return try await SwiftObjectRead.respond(with: object)
-        }
+        var options = SwiftObjectRead.options(of: request)
+        options.accepts = { head, _ in !pages.site.isFolder(head) }
+        if let object = try await permit.open(options) { return try await SwiftObjectRead.respond(with: object) }
         guard pages.site.hasFolders else { return try await pages.errorPage(.notFound) }
         guard permit.key.last != UInt8(ascii: "/") else { return try await pages.folder(permit.key) }
         let isFolder = await pages.hasObjects(below: permit.key + [UInt8(ascii: "/")])
@@ -66,8 +66,8 @@ private struct SitePages {
     /// - Parameter prefix: with its slash; empty for the container.
     func folder(_ prefix: [UInt8]) async throws -> ProxyResponse {
         guard let index = site.index else { return try await listing(prefix) }
-        switch await open(prefix + index) {
-        case .success(let object): return try await SwiftObjectRead.respond(with: object)
+        switch await find(prefix + index) {
+        case .success(let page): return try await SwiftObjectRead.respond(with: page.open())
         case .failure(let error) where error.kind == .notFound && site.hasListings: return try await listing(prefix)
         case .failure(let error): return try await errorPage(error.kind)
         }
@@ -77,10 +77,9 @@ private struct SitePages {
     func errorPage(_ kind: OperationError.Kind) async throws -> ProxyResponse {
         let status = OperationError(kind).status
         guard let suffix = site.error, request.swift.temporaryURL == nil, status == 401 || status == 404,
-            case .success(let page) = await open(Array("\(status)".utf8) + suffix)
+            case .success(let found) = await find(Array("\(status)".utf8) + suffix)
         else { throw kind == .notFound ? SwiftObjectRead.missing(request) : OperationError(kind) }
-        try await page.resolve()
-        try await page.unlock()
+        let page = try await found.open()
         request.objectSize = page.view.size
         let headers = SwiftObjectRead.headers(of: page.head, page.view, modified: page.modified, request)
         return try await page.send(.whole, headers, status: HTTPStatus(rawValue: UInt16(status)))
@@ -134,17 +133,15 @@ private struct SitePages {
 
     // MARK: Reading
 
-    /// Opens a page, and follows it to its current version or its target.
-    private func open(_ key: [UInt8]) async -> Result<OpenObject, OperationError> {
+    /// Finds a page behind its pointer and its symlinks. Only the errors up to there lead to other pages.
+    private func find(_ key: [UInt8]) async -> Result<FoundObject, OperationError> {
         var options = SwiftObjectRead.options(of: request)
         options.wantsLink = false
+        options.isSubjectOfResponse = false
         do {
             let name = ObjectName(account: account, container: container, object: key)
             let permit = try await request.gate.permit(.getLinkedObject, on: name)
-            guard let object = try await permit.open(options), try await object.follow() else {
-                return .failure(OperationError(.notFound))
-            }
-            return .success(object)
+            return try await permit.find(options).map { .success($0) } ?? .failure(OperationError(.notFound))
         } catch {
             return .failure(request.operationError(error))
         }

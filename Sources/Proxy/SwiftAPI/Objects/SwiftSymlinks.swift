@@ -29,18 +29,20 @@ enum SwiftSymlinks {
         _ link: LinkRequest, _ permit: ObjectPermit, _ metadata: ObjectMetadata, condition: WriteCondition? = nil
     ) async throws -> Timestamp {
         let request = permit.request
-        var stored = link.stored
+        var size: Int64?
+        var largeETag: [UInt8]?
         var defaultType = Array("application/symlink".utf8)
         if link.etag != nil, request.swift.signedTime != nil {
             // The target existed where the link was made, and may be synced later.
-            stored.size = request.head.value(of: "x-symlink-target-bytes")?.decimal.map { Int64(clamping: $0) }
+            size = request.head.value(of: "x-symlink-target-bytes")?.decimal.map { Int64(clamping: $0) }
         } else if link.etag != nil {
             let target = try await findTarget(of: link, permit)
             let type = StoredType(target.contentType)
-            stored.size = type.whole?.size ?? target.size
-            stored.largeETag = type.whole?.etag
+            size = type.manifest?.size ?? target.size
+            largeETag = type.manifest?.etag
             defaultType = Array(type.visible)
         }
+        let stored = link.stored(size: size, largeETag: largeETag)
         var metadata = metadata
         let visible = metadata.contentType.isEmpty ? defaultType : metadata.contentType
         metadata.contentType = StoredType(visible: visible[...], link: stored).bytes
@@ -56,13 +58,11 @@ enum SwiftSymlinks {
 
     private static func findTarget(of link: LinkRequest, _ permit: ObjectPermit) async throws -> ObjectHead {
         let request = permit.request
-        let walk = LinkWalk(expected: link.etag, stopsAtNames: true)
-        let read = LinkedRead(permit.loop, wanted: .head, walk: walk, find: request.gate.linkFinder)
-        defer { read.end() }
-        switch try await request.waitWhileConnected({ read.start(link.target, completion: $0) }) {
-        case .success(let found): return found.object
+        var walk = LinkWalk(expected: link.etag, stopsAtNames: true)
+        switch try await request.gate.findLinkedObject(link.target, &walk) {
+        case .success(let found): return found.head
         case .failure(let error):
-            request.contentLocation = read.walk.location ?? link.stored.location(from: permit.target.account)
+            request.contentLocation = walk.location ?? link.stored().location(from: permit.target.account)
             throw error.kind == .notFound ? OperationError(.conflict, "X-Symlink-Target does not exist") : error
         }
     }
@@ -89,20 +89,20 @@ struct LinkRequest {
     }
 
     /// The copy of a link points into its new account, unless the link or `targetAccount` names one.
-    init(copying link: StoredType.Link, into account: [UInt8], targetAccount: [UInt8]?) {
-        var link = link
-        link.account = targetAccount.map { PercentEncoding.encoded($0) } ?? link.account
-        target = link.target(from: account)
-        namesAccount = link.account != nil
+    init(copying link: ObjectKind.Link, into account: [UInt8], targetAccount: [UInt8]?) {
+        let named = targetAccount.map { PercentEncoding.encoded($0) } ?? link.account
+        target = ObjectKind.Link(path: link.path, account: named).target(from: account)
+        namesAccount = named != nil
         etag = link.etag
     }
 
-    /// Without what only the target can tell.
-    fileprivate var stored: StoredType.Link {
-        var link = StoredType.Link(
-            path: PercentEncoding.encoded(target.container + [UInt8(ascii: "/")] + target.object))
-        if namesAccount { link.account = PercentEncoding.encoded(target.account) }
-        link.etag = etag
-        return link
+    /// - Parameters:
+    ///   - size: of a static link's target.
+    ///   - largeETag: of that target, if it is a large object.
+    fileprivate func stored(size: Int64? = nil, largeETag: [UInt8]? = nil) -> ObjectKind.Link {
+        ObjectKind.Link(
+            path: PercentEncoding.encoded(target.container + [UInt8(ascii: "/")] + target.object),
+            account: namesAccount ? PercentEncoding.encoded(target.account) : nil, etag: etag, size: size,
+            largeETag: largeETag)
     }
 }

@@ -38,8 +38,9 @@ enum SwiftSync {
 
     /// Shows the other store whether its object is newer. Follows neither symlinks nor manifests.
     static func head(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        guard let (reply, object) = try await permit.loop.find(permit.target) else { throw OperationError(.notFound) }
-        let headers = SwiftObjectRead.headers(of: object, ObjectView(object), modified: reply.timestamp, request)
+        guard let record = try await permit.record() else { throw OperationError(.notFound) }
+        let (object, modified) = (record.head, record.reply.timestamp)
+        let headers = SwiftObjectRead.headers(of: object, ObjectView(object), modified: modified, request)
         return ProxyResponse(.ok, headers)
     }
 
@@ -54,18 +55,13 @@ enum SwiftSync {
         var metadata = try ObjectMetadata(
             put: request.head, object: permit.key, now: request.timestamps.datingTicks,
             constraints: request.constraints, isManifest: true)
-        metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
+        metadata.contentType = StoredType(visible: metadata.contentType[...], manifest: whole).bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
 
-        let writer = ObjectWriter(
+        let writer = try await ObjectWriter(
             permit, metadata, length: Int64(manifest.count), filter: ExpectedETag(request.head),
             timestamp: request.swift.signedTime)
-        if permit.bucket.encryption != nil {
-            writer.addPreparation { [bucket = permit.bucket, loop = permit.loop] in
-                SegmentEncryption.check(syncedManifest: manifest, in: bucket, loop, then: $0)
-            }
-        }
-        let stored = try await writer.finish(with: body)
+        let stored = try await writer.finish(with: body) { _ in try await permit.checkSegments(ofSynced: manifest) }
 
         var headers = request.htmlHeaders()
         headers.append("Etag", bytes: ByteText.hex(stored.etag))
@@ -76,18 +72,8 @@ enum SwiftSync {
     static func delete(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         _ = try SwiftObjectDeletion.expectedExpiry(in: request.head)
         guard let time = request.swift.signedTime else { throw invalid }
-        let (loop, target) = (permit.loop, permit.target)
-        let found = await request.wait { ObjectRemoval.find(loop, target, then: $0) }
-        if case .unavailable(let failure) = found { throw failure }
-        if case .found(_, let object) = found, ObjectRemoval.isLocked(object, loop) { throw ObjectRemoval.locked }
-        if target.events != nil, found.timestamp < time {
-            try await request.wait { ObjectRemoval.announce(loop, target, found, at: time, then: $0) }.check()
-        }
-        switch await request.wait({ ObjectChanges.delete(loop, target, at: time, completion: $0) }) {
-        case .stored(let timestamp): return try SwiftObjectDeletion.response(to: request, for: .removed(timestamp))
-        case .missing: throw OperationError(.conflict)
-        case .unavailable(let failure): throw failure
-        }
+        guard let stored = try await permit.delete(datedAt: time) else { throw OperationError(.conflict) }
+        return try SwiftObjectDeletion.response(to: request, for: .removed(stored))
     }
 }
 

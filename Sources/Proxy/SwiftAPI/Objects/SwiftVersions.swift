@@ -13,47 +13,40 @@ enum SwiftVersions {
     static func get(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let id = try versionID(of: permit)
         request.versionID = id?.text
-        guard let object = try await permit.open(SwiftObjectRead.options(of: request)),
-            id != nil || object.head.currentVersion == nil
-        else {
+        var isMarker = false
+        var options = SwiftObjectRead.options(of: request)
+        // The id names what is stored, and not what a pointer or a symlink leads to.
+        options.accepts = { head, _ in
+            guard id != nil || head.currentVersion == nil else { return false }
+            request.versionID = id?.text ?? null
+            isMarker = id != nil && head.isDeleteMarker
+            return !isMarker
+        }
+        if let object = try await permit.open(options) { return try await SwiftObjectRead.respond(with: object) }
+        guard isMarker else {
             request.versionID = nil
             throw SwiftObjectRead.missing(request)
         }
-        request.versionID = id?.text ?? null
-        guard id != nil, object.head.contentType == DeletionMark.contentType else {
-            return try await SwiftObjectRead.respond(with: object)
-        }
         var headers = request.headers()
-        headers.append("Content-Type", bytes: DeletionMark.contentType)
+        headers.append("Content-Type", bytes: StoredType.deleteMarker)
         return ProxyResponse(.notFound, headers, body: ByteBuffer(bytes: SwiftErrorBody.html(404)))
     }
 
     /// PUT makes an existing version the current one again.
     static func restore(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        let (id, loop) = (try versionID(of: permit), permit.loop)
+        let id = try versionID(of: permit)
         guard request.head.isChunked || request.head.contentLength != nil else {
             throw OperationError(.lengthRequired, "Missing Content-Length header.")
         }
         _ = try await request.readBody(
             limit: 0, tooLong: OperationError(.invalid, "PUT version-id requests require a zero byte body"))
         guard let id else { throw OperationError(.invalid, "Invalid version parameter") }
-        guard let (reply, object) = try await loop.find(permit.place), object.contentType != DeletionMark.contentType
-        else { throw missingVersion }
-
-        let version = StoredVersion(id: id, place: permit.place, reply: reply, head: object)
-        try await request.wait { VersionStack.raise(loop, version, then: $0) }.check()
-        let current = CurrentVersion(id, object)
-        switch await request.wait({ CurrentVersionWrite.run(loop, permit.target, current, completion: $0) }) {
-        case .stored: try await permit.queueForRemotes()
-        case .conditionFailed: throw OperationError(.preconditionFailed)
-        case .gone: throw missingVersion
-        case .unavailable(let failure): throw failure
-        }
+        guard let version = try await permit.restore(id) else { throw missingVersion }
 
         request.versionID = id.text
         var headers = request.htmlHeaders()
-        headers.append("Etag", bytes: ByteText.hex(object.etag))
-        headers.append("Last-Modified", bytes: request.date(of: reply.timestamp).header)
+        headers.append("Etag", bytes: ByteText.hex(version.head.etag))
+        headers.append("Last-Modified", bytes: request.date(of: version.reply.timestamp).header)
         return ProxyResponse(.created, headers)
     }
 
@@ -61,40 +54,20 @@ enum SwiftVersions {
         throw OperationError(.invalid, "POST to a specific version is not allowed")
     }
 
-    /// Deletes one version permanently.
+    /// Deletes one version permanently. As in OpenStack Swift, `null` deletes whatever is under the object's own name.
     static func delete(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         guard let id = try versionID(of: permit) else {
-            return try SwiftObjectDeletion.response(to: request, for: await removeName(request, permit))
+            return try SwiftObjectDeletion.response(to: request, for: await permit.deleteKeyOnly())
         }
         request.versionID = id.text
-        let (outcome, current): (ObjectRemoval.Outcome, VersionID?) = await request.wait { then in
-            ObjectRemoval.run(permit.loop, permit.target, id) { then(($0, $1)) }
+        let removal = permit.deletion.removal(of: .version(id), reason: .withoutPromotion)
+        var header: MetadataItem {
+            MetadataItem(name: Array("X-Object-Current-Version-Id".utf8), value: removal.current?.text ?? null)
         }
-        let header = MetadataItem(name: Array("X-Object-Current-Version-Id".utf8), value: current?.text ?? null)
-        request.swift.errorHeaders.append(header)
-        var response = try SwiftObjectDeletion.response(to: request, for: outcome)
+        defer { request.swift.errorHeaders.append(header) }
+        var response = try SwiftObjectDeletion.response(to: request, for: await removal.run())
         response.headers.append(header)
         return response
-    }
-
-    /// `null` deletes whatever is under the object's own name, as in OpenStack Swift: an unversioned object, or the
-    /// link to the current version. Every version stays, and no delete marker is written.
-    private static func removeName(_ request: ProxyRequest, _ permit: ObjectPermit) async throws
-        -> ObjectRemoval.Outcome
-    {
-        let (loop, target) = (permit.loop, permit.target)
-        guard permit.bucket.hasVersions,
-            case let found = await request.wait({ ObjectRemoval.find(loop, target, then: $0) }),
-            case .found(_, let object) = found, let current = object.currentVersion
-        else { return await request.wait { ObjectRemoval.runUnversioned(loop, target, completion: $0) } }
-        try await request.wait { ObjectRemoval.announce(loop, target, found, then: $0) }.check()
-        let failure: StorageFailure? = await request.wait { then in
-            NameRemoval.run(loop, target, ifLeadsTo: current) { failure, _ in then(failure) }
-        }
-        try failure.check()
-        let time = request.timestamps.next(after: found.timestamp)
-        try await permit.queueForRemotes()
-        return .removed(time)
     }
 
     /// The version that the request names; `nil` for `null`.

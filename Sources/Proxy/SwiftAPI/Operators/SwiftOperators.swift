@@ -51,7 +51,7 @@ enum SwiftOperators {
             return render(path, cluster.containers, cluster.hasher.hash(account: account, container: container))
         }
         guard let policy = try await request.gate.container(container, in: account)?.head.policy else { return nil }
-        guard let ring = request.cluster.objects[policy] else { throw StorageFailure.unknownPolicy }
+        guard let ring = request.cluster.objects[policy] else { throw OperationError(.unknownPolicy) }
         let hash = cluster.hasher.hash(account: account, container: container, object: object)
         return render(path, ring, hash, policy: policy)
     }

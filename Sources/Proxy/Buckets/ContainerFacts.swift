@@ -1,0 +1,232 @@
+package import Access
+import Daemon
+package import NIOCore
+package import Ring
+package import StorageWire
+package import S3Protocol
+import Synchronization
+import Throttling
+
+/// What requests for objects have to know of their container.
+package final class ContainerFacts: Sendable {
+    package let hash: PathHash
+    package let head: TableHead
+    package let readACL: ContainerACL?
+    package let writeACL: ContainerACL?
+    /// `nil` when the container allows no origin.
+    package let cors: CORS?
+    /// `nil` when there are none, as mostly.
+    let quotas: Quotas?
+    /// What the owner has set; `nil` for no limit.
+    let trafficLimit: TrafficLimit?
+    package let versioning: Versioning
+    /// Whether ETags of objects are in quotes, where the container or its account says so.
+    package let quotesETags: Bool?
+    /// What the S3 API asks before it lets anybody do anything.
+    package let policy: BucketPolicy?
+    let publicAccess: PublicAccessBlock?
+    package let dialect: BucketDialect
+    package let lock: LockConfiguration?
+    package var lifecycle: LifecycleRules? { lifecycleItem?.value }
+    package var corsRules: CORSRules? { corsItem?.value }
+    package var website: WebsiteConfiguration? { websiteItem?.value }
+    /// How new objects are encrypted if nobody says so.
+    package let encryption: Encryption?
+    /// Where requests are written down, if anywhere.
+    package let logging: LoggingConfiguration?
+    /// Whether the audit log records the reads and writes of objects.
+    package let auditsObjects: Bool
+    /// Who hears of what happens to objects; `nil`: nobody.
+    var notifications: NotificationRules? { notificationsItem?.value }
+    /// To which other buckets new objects are copied.
+    var replication: ReplicationRules? { replicationItem?.value }
+    let peers: ReplicationPeers
+    /// True at one of two buckets that are each other's peer.
+    let isSecondSite: Bool
+    /// Whether versions may be there, if none are kept any more.
+    package let hasVersions: Bool
+    /// Whether others than the owner pay for what they ask.
+    let isRequesterPays: Bool
+    /// See `TransferMark`.
+    let isInTransfer: Bool
+    /// See `RecoveryMark`.
+    package let isBeingRecovered: Bool
+    private let lifecycleItem: ParsedOnce<LifecycleRules>?
+    private let corsItem: ParsedOnce<CORSRules>?
+    private let websiteItem: ParsedOnce<WebsiteConfiguration>?
+    private let notificationsItem: ParsedOnce<NotificationRules>?
+    private let replicationItem: ParsedOnce<ReplicationRules>?
+    /// The end of the lease, in nanoseconds of uptime.
+    fileprivate let leaseEnd = Atomic<UInt64>(0)
+
+    convenience package init(of hash: PathHash, head: TableHead) {
+        self.init(of: hash, head: head, account: nil, quotas: nil, encryption: head.encryption)
+    }
+
+    /// - Parameter encryption: the default, which may be inherited; see `SegmentEncryption`.
+    init(of hash: PathHash, head: TableHead, account: TableHead?, quotas: Quotas?, encryption: Encryption?) {
+        let flag =
+            head.value(of: "X-Container-Rfc-Compliant-Etags") ?? account?.value(of: "X-Account-Rfc-Compliant-Etags")
+        quotesETags = flag?.isTrueValue
+        self.hash = hash
+        isBeingRecovered = head.isBeingRecovered
+        self.quotas = isBeingRecovered ? nil : quotas
+        self.head = head
+        let limit = TrafficLimit(
+            requests: head.value(of: TrafficLimit.requestsHeader)?.decimal.map { Int(clamping: $0) },
+            bytes: head.value(of: TrafficLimit.bytesHeader)?.decimal.map { Int(clamping: $0) })
+        trafficLimit = limit.isEmpty ? nil : limit
+        versioning = Versioning(head)
+        policy = head.bucketPolicy
+        publicAccess = head.publicAccess
+        dialect = head.dialect
+        lock = head.lock
+        lifecycleItem = ParsedOnce(S3Item.lifecycle, of: head) { $0.lifecycle }
+        corsItem = ParsedOnce(S3Item.cors, of: head) { $0.corsRules }
+        websiteItem = ParsedOnce(S3Item.website, of: head) { $0.website }
+        self.encryption = encryption
+        logging = head.logging
+        auditsObjects = head.value(of: "X-Container-Meta-Audit-Objects")?.isTrueValue ?? false
+        notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }
+        replicationItem = ParsedOnce(S3Item.replication, of: head) { $0.replication }
+        peers = ReplicationPeers(of: head)
+        isSecondSite = peers.precede(hash)
+        hasVersions = head.value(of: "X-Versions-Enabled") != nil
+        isRequesterPays = head.item(S3Item.payer) != nil
+        isInTransfer = TransferMark(of: head) != nil
+        let readACL = head.value(of: "X-Container-Read").map { ContainerACL(stored: $0, for: .read) }
+        self.readACL = publicAccess?.ignoresACLs ?? false ? readACL?.withoutReferrers : readACL
+        writeACL = head.value(of: "X-Container-Write").map { ContainerACL(stored: $0, for: .write) }
+        cors =
+            head.value(of: "X-Container-Meta-Access-Control-Allow-Origin") == nil
+            ? nil : CORS(containerMetadata: head.items)
+    }
+}
+
+extension ContainerFacts {
+    /// For a user's own policies, which still bind the `SegmentCopies` of objects whose container is gone.
+    convenience init(missing object: ObjectName, _ loop: ProxyLoop) {
+        let head = TableHead(account: object.account, container: object.container, policy: 0, created: .never, put: .never)
+        self.init(of: loop.hash(account: object.account, container: object.container), head: head)
+    }
+
+    /// Whether they are still cached. Until then, no deletion of the container can have found it empty.
+    func isLeased(at now: NIODeadline) -> Bool { now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent) }
+
+    fileprivate func endLease() { leaseEnd.store(0, ordering: .sequentiallyConsistent) }
+
+    /// The places of an object in the container; `nil` when the container's storage policy is not known here yet.
+    func target(_ object: [UInt8], in cluster: Cluster) -> ObjectTarget? {
+        ObjectTarget(
+            cluster: cluster, policy: head.policy, account: head.account, container: head.container,
+            containerHash: hash, layoutVersion: head.sharding?.layoutVersion ?? 0, object: object)
+    }
+}
+
+extension TableHead {
+    /// The metadata that is there, as the rules of the API take it.
+    package var items: [MetadataItem] {
+        metadata.filter { !$0.value.isEmpty && $0.name != Self.syncPointName && !S3Item.isOne($0.name) }.map {
+            MetadataItem(name: $0.name, value: $0.value)
+        }
+    }
+
+    /// Whether it is the same container, and clients have set the same for it. What workers note there doesn't count.
+    func hasSettings(of other: TableHead) -> Bool {
+        func settings(_ head: TableHead) -> Set<[[UInt8]]> {
+            let given = head.metadata.filter {
+                !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
+                    && $0.name != BucketClosure.item
+            }
+            return Set(given.map { [$0.name, $0.value] })
+        }
+        return created == other.created && (metadata == other.metadata || settings(self) == settings(other))
+    }
+}
+
+/// Containers, and accounts that are not deleted, which were looked up a moment ago. Writes through this proxy take them out at once; those through others are seen when
+/// the entry is too old.
+package final class ContainerFactsCache: Sendable {
+    private struct State {
+        var entries: [PathHash: (facts: ContainerFacts, expires: NIODeadline)] = [:]
+        /// Accounts that are not deleted, until then.
+        var accounts: [PathHash: (head: TableHead?, expires: NIODeadline)] = [:]
+        var generation: UInt64 = 0
+
+        mutating func removeEntries() {
+            for entry in entries.values { entry.facts.endLease() }
+            entries.removeAll(keepingCapacity: true)
+        }
+    }
+
+    private let state = Mutex(State())
+    /// What each event loop has used. An entry counts only during its lease, which ends when `state` drops it.
+    private let recent = PerLoop<[PathHash: ContainerFacts]> { [:] }
+
+    /// How long another proxy's change may go unseen.
+    package static let lifetime = TimeAmount.seconds(2)
+    private static let maximumEntries = 10_000
+    private static let maxEntriesPerLoop = 1_000
+
+    package init() {}
+
+    package func facts(of container: PathHash, now: NIODeadline) -> ContainerFacts? {
+        if let facts = recent.withValue({ $0[container] }), facts.isLeased(at: now) { return facts }
+        let facts: ContainerFacts? = state.withLock { state in
+            guard let entry = state.entries[container], entry.expires > now else { return nil }
+            return entry.facts
+        }
+        recent.withValue { recent in
+            if recent.count >= Self.maxEntriesPerLoop { recent.removeAll(keepingCapacity: true) }
+            recent[container] = facts
+        }
+        return facts
+    }
+
+    /// To be taken before a look-up and given to `insert` after it.
+    package var generation: UInt64 { state.withLock { $0.generation } }
+
+    /// Keeps what was found, unless something was written since `generation`.
+    ///
+    /// - Parameter now: when the look-up began.
+    package func insert(_ facts: ContainerFacts, generation: UInt64, now: NIODeadline) {
+        state.withLock { state in
+            guard state.generation == generation else { return }
+            if state.entries.count >= Self.maximumEntries { state.removeEntries() }
+            let expires = now + Self.lifetime
+            state.entries.updateValue((facts, expires), forKey: facts.hash)?.facts.endLease()
+            guard facts.head.closure == nil else { return }
+            facts.leaseEnd.store(expires.uptimeNanoseconds, ordering: .sequentiallyConsistent)
+        }
+    }
+
+    /// The head of an account that is known not to be deleted: it has none before its first container. `nil`: nothing is known.
+    package func head(ofAccount account: PathHash, now: NIODeadline) -> TableHead?? {
+        state.withLock { state in state.accounts[account].flatMap { $0.expires > now ? .some($0.head) : nil } }
+    }
+
+    /// Keeps that an account is not deleted, unless something was written since `generation`.
+    package func insert(account: PathHash, head: TableHead?, generation: UInt64, now: NIODeadline) {
+        state.withLock { state in
+            guard state.generation == generation else { return }
+            if state.accounts.count >= Self.maximumEntries { state.accounts.removeAll(keepingCapacity: true) }
+            state.accounts[account] = (head, now + Self.lifetime)
+        }
+    }
+
+    /// An account was changed or deleted: which of the containers are its own is not known here.
+    package func removeAll() {
+        state.withLock { state in
+            state.generation += 1
+            state.removeEntries()
+            state.accounts.removeAll(keepingCapacity: true)
+        }
+    }
+
+    package func remove(_ container: PathHash) {
+        state.withLock { state in
+            state.generation += 1
+            state.entries.removeValue(forKey: container)?.facts.endLease()
+        }
+    }
+}

@@ -1,0 +1,174 @@
+import Access
+import NIOCore
+import StorageWire
+
+/// Moves the bytes of an object to another storage policy. Its name, its modification time and its metadata stay.
+///
+/// An upload is opened, and the bytes are copied as its parts. Then the object is written again, right after its last
+/// change, and refers to the copies. A client's concurrent change either comes first and ends the move, or comes later
+/// and wins.
+///
+/// Two nodes may make the same move at once, and one may repeat it. The names and contents of all that is written follow
+/// from the object and the policy, so it does not matter whose write takes effect. For the same reason, a move that has
+/// failed never deletes its copies. `abandon` does once the object has been replaced, and `UploadSweeper` once it is
+/// gone.
+struct ObjectMove {
+    private let upload: MultipartUpload
+    private let object: ObjectRecord
+    private let policy: UInt8
+
+    private var loop: ProxyLoop { upload.loop }
+    private var changed: Timestamp { object.reply.timestamp }
+
+    /// - Parameters:
+    ///   - plan: of any key in the bucket.
+    ///   - object: an object or a version, as it was found.
+    init(_ loop: ProxyLoop, _ plan: WritePlan, _ object: ObjectRecord, to policy: UInt8) {
+        let name = object.target.object
+        let id = ByteText.hex(BodyDigest.md5(Array("\(policy)/\(object.reply.timestamp.rawValue)/".utf8) + name))
+        upload = MultipartUpload(loop, plan.beside(name), id)
+        self.object = object
+        self.policy = policy
+    }
+
+    /// Returns `false` if the object has changed meanwhile, or cannot be moved.
+    func run() async throws(OperationError) -> Bool {
+        guard try await canRewrite() else { return false }
+        let metadata = ObjectMetadata(contentType: StoredType.move(to: policy).bytes)
+        try await loop.records.putEmpty(at: upload.record, metadata)
+
+        var type = object.type.with(policy: policy)
+        var body: [UInt8] = []
+        if let manifest = type.manifest {
+            guard let copied = try await copyParts(of: manifest) else { return false }
+            body = copied
+            type = type.with(upload: upload.id)
+        } else {
+            guard try await copyBody() else { return false }
+            type = type.with(body: upload.id)
+        }
+        if type.written == nil, object.reply.dataTimestamp.ticks != changed.ticks {
+            type = type.with(written: object.reply.dataTimestamp)
+        }
+
+        // Whoever takes the move for an interrupted one deletes the upload's record before the copies.
+        guard try await upload.beginCompletion(metadata),
+            try await loop.records.rewrite(upload.key, after: changed, as: object.head.with(type: type), body: body)
+        else { return false }
+        try await Self.finish(upload, object.head)
+        return true
+    }
+
+    /// A conditional write that has failed may block a write right after the last change, until the replicas forget it.
+    private func canRewrite() async throws(OperationError) -> Bool {
+        do {
+            let reservation = try await loop.replicas.reserve(upload.key, after: changed)
+            reservation.release()
+            return reservation.held.object?.timestamp == changed
+        } catch {
+            guard error.failure?.reason == .busy else { throw error }
+            return false
+        }
+    }
+
+    private func part(_ number: Int) -> WritePlan {
+        upload.plan.beside(UploadName.part(number, of: upload.id, in: policy))
+    }
+
+    private func copyBody() async throws(OperationError) -> Bool {
+        try await ObjectTransfer(loop, from: upload.key).copy(
+            to: { $0.reply.timestamp == changed ? part(1) : nil },
+            amend: { copy in
+                // The object's own head keeps all of this, and its size must count only once.
+                copy.size = 0
+                copy.deleteAt = 0
+                copy.headers = []
+            })
+    }
+
+    /// Returns the new manifest, or `nil` if the object cannot be moved.
+    private func copyParts(of manifest: ObjectKind.Manifest) async throws(OperationError) -> [UInt8]? {
+        guard case .copied(let copied) = try await PartsCopy(loop, upload.key, changed: changed).run(to: part) else {
+            return nil
+        }
+        // The old parts stay for a while, because somebody may be reading them.
+        if let id = manifest.upload {
+            let checksum = object.head.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }
+            try await CompletedUpload(loop, upload.key.named, id)
+                .write(etag: manifest.etag, checksum: checksum, hasGracePeriod: true)
+        }
+        return copied
+    }
+
+    /// Records that an object has its bytes from the upload, and closes that.
+    private static func finish(_ upload: MultipartUpload, _ object: ObjectHead) async throws(OperationError) {
+        try await CompletedUpload(upload.loop, upload.key.named, upload.id).write(etag: object.visibleETag)
+        try await upload.close()
+    }
+
+    /// Gives a key the storage policy of its current version, because listings show the key's.
+    static func updatePointer(_ loop: ProxyLoop, _ key: ObjectTarget) async throws(OperationError) {
+        let place = key.beside(key.object)
+        guard let pointer = try await loop.records.find(place), let id = pointer.head.currentVersion,
+            let version = try await loop.records.find(key.version(id)), pointer.type.policy != version.type.policy
+        else { return }
+        let head = pointer.head.with(type: pointer.type.with(policy: version.type.policy))
+        _ = try await loop.records.rewrite(place, after: pointer.reply.timestamp, as: head)
+    }
+
+    /// Ends a move that was interrupted long ago: either the object refers to the copies, or they are deleted.
+    ///
+    /// They are deleted only if the object is newer than the move. Until then, a replica that has been unreachable may
+    /// bring back a record that needs them, and the move is repeated some day.
+    ///
+    /// - Parameters:
+    ///   - plan: of what was moved.
+    ///   - begun: when the move's upload was opened.
+    ///   - now: seconds since 1970.
+    static func abandon(_ loop: ProxyLoop, _ plan: WritePlan, _ id: [UInt8], begun: Timestamp, now: UInt64)
+        async throws(OperationError)
+    {
+        let upload = MultipartUpload(loop, plan.beside(plan.key.object), id)
+        let found = try await loop.records.lookUp(upload.key, newest: true)
+        let isNewer: Bool
+        if let object = found.stored {
+            if (object.type.manifest?.upload ?? object.type.body) == id { return try await finish(upload, object.head) }
+            isNewer = object.reply.dataTimestamp > begun
+        } else {
+            // A deletion that all replicas have confirmed leaves no tombstone.
+            isNewer = found.reply == nil && (found.lastChange == .never || found.lastChange > begun)
+        }
+        // The abort checks that no version refers to the copies.
+        if isNewer { _ = try await upload.abort(now: now) }
+    }
+}
+
+extension Records {
+    /// Writes a record again right after its last change, so that whatever a client does meanwhile wins.
+    ///
+    /// - Parameter body: if it is empty, the head keeps the ETag and the size of the bytes that it stands for.
+    /// - Returns: `false` if the record has changed.
+    fileprivate func rewrite(_ target: ObjectTarget, after changed: Timestamp, as head: ObjectHead, body: [UInt8] = [])
+        async throws(OperationError) -> Bool
+    {
+        let upload = ObjectUpload(loop, to: target, length: Int64(body.count))
+        upload.write(ByteBuffer(bytes: body))
+        do {
+            let uploaded = try await upload.finish()
+            var head = head
+            if !body.isEmpty {
+                head.etag = uploaded.etag
+                head.size = uploaded.size
+            }
+            let isUnchanged: Precondition = { $0?.timestamp == changed ? nil : .conditionFailed }
+            try await commit(upload, head, if: isUnchanged, at: .rightAfter(changed))
+            return true
+        } catch {
+            if error.isFailedCondition { return false }
+            // If only a minority has the write, this read makes it count before a client changes what it replaces.
+            upload.cancel()
+            _ = try? await lookUp(target, newest: true)
+            throw error
+        }
+    }
+}

@@ -1,0 +1,92 @@
+import NIOCore
+package import StorageWire
+
+/// Changes of a record's head.
+extension Records {
+    private static let repairWindow = TimeAmount.seconds(2)
+    private static let repairPause = TimeAmount.milliseconds(50)
+
+    private enum Attempt {
+        /// `nil` if nothing was changed.
+        case ended(Timestamp?)
+        /// A newer body or a deletion came between, or an interrupted write has left its body on a minority.
+        case needsRepair
+    }
+
+    /// Replaces the head with one that `change` makes from the present record, which may have expired.
+    ///
+    /// - Parameters:
+    ///   - target: for a key, that of its `WritePlan`.
+    ///   - timestamp: of the change, so that what is newer stays. Without it, above everything that is there.
+    /// - Returns: `nil` if there is no record, `change` returns `nil`, or something is newer than `timestamp`.
+    @discardableResult
+    package func update(_ target: ObjectTarget, at timestamp: Timestamp? = nil, _ change: (ObjectRecord) -> ObjectHead?)
+        async throws(OperationError) -> Timestamp?
+    {
+        for round in 0..<loop.limits.maximumWriteRounds {
+            // An earlier round may have left its head, and its row, on some replica.
+            if round > 0, try await !repair(target) { return nil }
+            let attempt = try await attempt(target, at: timestamp, isFirst: round == 0, change)
+            if case .ended(let time) = attempt { return time }
+        }
+        throw OperationError(StorageFailure(.busy, "newer writes kept arriving"))
+    }
+
+    private func attempt(
+        _ target: ObjectTarget, at timestamp: Timestamp?, isFirst: Bool, _ change: (ObjectRecord) -> ObjectHead?
+    ) async throws(OperationError) -> Attempt {
+        // Under eventual consistency the first reply is enough, and it may have had a body that the others have lost.
+        let found = try await lookUp(target, newest: !isFirst)
+        guard found.reply != nil else { return isFirst ? .ended(nil) : .needsRepair }
+        let mayBeVersion = target.guards.contains(.reservedUpdates) || VersionName.decode(target.object) != nil
+        if mayBeVersion, timestamp == nil, !target.isEventual { return try await attemptReserved(target, change) }
+        guard let record = found.stored, let head = change(record) else { return .ended(nil) }
+        switch try await loop.replicas.replaceHead(
+            of: target, with: head, base: record.reply.dataTimestamp, at: timestamp)
+        {
+        case .stored(let time): return .ended(time)
+        case .superseded: return .ended(nil)
+        case .bodyChanged: return .needsRepair
+        }
+    }
+
+    /// A version's lock is a part of its head, so no change may be based on a head that another has replaced.
+    private func attemptReserved(_ target: ObjectTarget, _ change: (ObjectRecord) -> ObjectHead?)
+        async throws(OperationError) -> Attempt
+    {
+        // A deletion that has failed may be on a far replica alone, and its tombstone would outrank a new lock.
+        let reservation = try await loop.replicas.reserve(target, needsAllReplicas: true)
+        defer { reservation.release() }
+        let held = reservation.held
+        guard let reply = held.object, !held.isOutranked else { return .needsRepair }
+        guard let record = ObjectRecord(reply, at: target), let changed = change(record) else { return .ended(nil) }
+        // For the same reason, a replica that has not responded may be the one with the tombstone.
+        guard held.replicas.count == target.primaries.count || !record.head.hasDeletionIntent else {
+            throw OperationError(StorageFailure(.busy, "a failed deletion of the version may yet take effect"))
+        }
+        let result = try await loop.replicas.replaceHead(
+            of: target, with: changed.with(ObjectHead.deletionIntentItem, nil), base: reply.dataTimestamp, at: nil,
+            under: reservation)
+        return if case .stored(let time) = result { .ended(time) } else { .needsRepair }
+    }
+
+    /// Brings every replica to what a read finds. Returns `false` if that is nothing, and then no listing shows it.
+    func repair(_ target: ObjectTarget) async throws(OperationError) -> Bool {
+        var retries = RetryWindow(Self.repairWindow, from: loop.eventLoop.now)
+        while true {
+            guard let read = try await read(target, .head, newest: true, showsPending: false, nil) else { return false }
+            if read.reply != nil {
+                // The read has brought it to a majority, unless its first reply was enough.
+                if target.isEventual { await loop.replicas.repair.spread(target, from: read.sourceDevice) }
+                return true
+            }
+            guard read.deletion != .never else { return false }
+            let result = await loop.replicas.repair.spreadDeletion(of: target, at: read.deletion)
+            if result == .complete { return false }
+            guard retries.allowsAnother(at: loop.eventLoop.now) else {
+                throw OperationError(StorageFailure(.busy, "the object was deleted, and a listing may still show it"))
+            }
+            await loop.sleep(result == .superseded ? .zero : Self.repairPause)
+        }
+    }
+}

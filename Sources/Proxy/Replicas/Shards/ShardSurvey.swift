@@ -1,0 +1,50 @@
+import StorageWire
+
+/// The states of all shards of a container.
+struct ShardSurvey {
+    let layout: ShardLayout
+    /// By table id, with the sources of a copy.
+    private(set) var states: [UInt64: TableState] = [:]
+
+    static let maxRefreshes = 8
+
+    /// Fails with `fenced` if the layout is out of date.
+    static func run(
+        _ loop: ReplicaLoop, _ container: TableTarget, _ layout: ShardLayout,
+        then: @escaping (Result<ShardSurvey, StorageFailure>) -> Void
+    ) {
+        var survey = ShardSurvey(layout: layout)
+        let sources = layout.sources
+        let tables = sources + Set(layout.segments.map(\.table)).sorted()
+        loop.runAll(tables.count) { index, done in
+            TableRead.run(loop, container.table(tables[index], in: loop.cluster)) { outcome in
+                switch outcome {
+                case .failure(let failure): done(failure)
+                case .success(let state):
+                    survey.states[tables[index]] = state
+                    let stage = state.head?.sharding?.stage ?? .open
+                    done(stage == .open || stage == .fenced && index < sources.count ? nil : .fenced)
+                }
+            }
+        } then: {
+            then($0.map { survey })
+        }
+    }
+
+    /// Whether the sums have every acknowledged write.
+    var isExact: Bool { !layout.isCopying && states.values.allSatisfy(\.areSumsAgreed) }
+
+    /// During a copy, the sources count as they were when they were fenced.
+    var totals: ShardState.Totals {
+        var sums: [UInt8: TableSum] = [:]
+        for sum in Set(layout.segments.map { $0.source ?? $0.table }).flatMap({ states[$0]?.sums ?? [] }) {
+            let known = sums[sum.policy] ?? TableSum(policy: sum.policy, rows: 0, bytes: 0, count: 0)
+            sums[sum.policy] = TableSum(
+                policy: sum.policy, rows: known.rows &+ sum.rows, bytes: known.bytes &+ sum.bytes,
+                count: known.count &+ sum.count)
+        }
+        return ShardState.Totals(
+            sums: sums.values.sorted { $0.policy < $1.policy },
+            lastChange: states.values.map(\.lastChange).max() ?? .never)
+    }
+}

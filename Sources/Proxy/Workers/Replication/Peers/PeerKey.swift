@@ -1,0 +1,70 @@
+import HTTPClient
+import S3Protocol
+import StorageWire
+
+/// One key, here and at a peer. Bound to its event loop.
+struct PeerKey {
+    let link: ReplicationLink
+    let bucket: RemoteBucket
+    let plan: WritePlan
+    let scope: KeyHistory.Scope
+
+    var key: [UInt8] { plan.key.object }
+
+    // MARK: Here
+
+    var versions: VersionedKey { VersionedKey(link.loop, plan) }
+
+    func history() async throws(ReplicationFailure) -> PeerHistory {
+        let (rows, nullID) = try await link.rows(of: key)
+        return PeerHistory(rows, nullID: nullID)
+    }
+
+    func find(_ id: VersionID) async throws(ReplicationFailure) -> StoredVersion? {
+        do { return try await versions.find(id).version } catch { throw ReplicationFailure(error) }
+    }
+
+    func state() async throws(ReplicationFailure) -> KeyState {
+        do { return try await versions.state() } catch { throw ReplicationFailure(error) }
+    }
+
+    /// The rule that covers a version, or would if it were not a replica.
+    func rule(for version: StoredVersion) -> ReplicationRules.Rule? {
+        ReplicaHeaders.rule(for: version.head.with(S3Item.replication, nil), among: link.matchingRules(key))
+    }
+
+    // MARK: At the peer
+
+    func description(of id: VersionID) -> ReplicaDescription {
+        ReplicaDescription(sender: ReplicaOrigin.id(of: link.facts.hash), id: id)
+    }
+
+    /// Sends a version's attributes, or a delete marker. Returns what the peer has, and its ETag.
+    func merge(_ description: ReplicaDescription, of object: ObjectHead) async throws(ReplicationFailure)
+        -> (state: ReplicaState, etag: String)
+    {
+        guard !object.isDeleteMarker else { return try await send("DELETE", nil, description.headers) }
+        // With the request for encryption, which a policy may require of every write.
+        let headers = ReplicaHeaders(object)
+        let encryption = headers.encryptionHeaders(
+            keyID: link.matchingRules(key).first?.replicaKeyID, bucketDefault: bucket.encryption)
+        return try await send("POST", description.id, description.headers + headers.attributes + encryption)
+    }
+
+    func delete(_ description: ReplicaDescription) async throws(ReplicationFailure) {
+        _ = try await send("DELETE", description.id, description.headers)
+    }
+
+    private func send(_ method: String, _ id: VersionID?, _ headers: [MetadataItem]) async throws(ReplicationFailure)
+        -> (state: ReplicaState, etag: String)
+    {
+        var request = RemoteBucket.Request(
+            method: method, key: key, query: [(ReplicaDescription.subresource, [])], headers: headers)
+        if let id { request.query.append(("versionId", id.text)) }
+        let response = try await bucket.send(request)
+        guard let state = response.header("x-ringfort-replica").flatMap(ReplicaState.init) else {
+            throw .invalidResponse
+        }
+        return (state, RemoteVersion.etag(response.bytes(of: "ETag")))
+    }
+}

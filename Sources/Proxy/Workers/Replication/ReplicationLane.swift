@@ -1,0 +1,434 @@
+import Daemon
+import NIOCore
+import S3Protocol
+import StorageWire
+
+/// Works off this node's part of the backlog of one bucket for one destination, independently of all others. Bound to
+/// its event loop.
+///
+/// It sweeps the backlog from the oldest entry on, again and again. An entry is deleted only after its key is up to
+/// date, so a failure or a crash leaves it for a later sweep.
+final class ReplicationLane {
+    /// The entries of one key in one page.
+    private struct Batch {
+        var key: [UInt8]
+        var entries: [BacklogEntry]
+
+        var isRepair: Bool { entries.contains(where: \.isRepair) }
+    }
+
+    private(set) var link: ReplicationLink
+    private(set) var backlog = ReplicationLink.BacklogSize()
+    private(set) var retries = RetrySchedule()
+    private(set) var isStopped = false
+
+    private let worker: ReplicationWorker
+    private let holder: Int
+    /// In the order of their keys, which do not overlap.
+    private var shares: [ReplicationShare] = []
+    private let slots: TransferSlots
+    private var bucket: RemoteBucket?
+    /// Until then the remote bucket counts as reachable and versioned.
+    private var checkedUntil = NIODeadline.distantPast
+    private var pending: ArraySlice<Batch> = []
+    private var groups = OpenGroups()
+    /// Where the sweep continues; `nil` between sweeps.
+    private var marker: [UInt8]?
+    /// A listing, a check of the remote or a pause is under way.
+    private var isWaiting = false
+    private var running: [[UInt8]: ReplicationShare] = [:]
+    private var nextCount = NIODeadline.distantPast
+    private var lastWork: NIODeadline
+    private var followUntil = NIODeadline.distantPast
+    private var isFollowScheduled = false
+    private var isSweepDue = false
+    private var nextIdleCheck = NIODeadline.distantPast
+    /// Keys with a write under way, which are left alone until the next tick.
+    private var unsettled: Set<[UInt8]> = []
+    private var timer: Scheduled<Void>?
+    private var watchdog: Scheduled<Void>?
+
+    /// While keys keep coming, the end of a peer's backlog is read this often, and this far back.
+    private static let followInterval = TimeAmount.milliseconds(50)
+    private static let followTicks = 2 * SwiftTimestamp.ticksPerSecond
+    private static let followDuration = TimeAmount.seconds(5)
+    /// A bucket that sends nothing must still learn that its destination has become a peer.
+    private static let idleCheckInterval = TimeAmount.minutes(10)
+    private static let page = 256
+    /// A scan fills the backlog up to this size, and a larger one is counted less often.
+    private static let shortBacklog = 1000
+    private static let busyInterval = TimeAmount.seconds(1)
+    /// After a minute without work.
+    private static let idleInterval = TimeAmount.seconds(5)
+    private static let countInterval = TimeAmount.seconds(15)
+    private static let checkInterval = TimeAmount.seconds(60)
+
+    private var loop: ProxyLoop { link.loop }
+    private var now: NIODeadline { loop.eventLoop.now }
+    /// Of the `TransferSlots`. A lane takes up to half of them.
+    private var slotsPerKey: Int {
+        // Under a rate limit fewer keys run, so that none crawls into a timeout.
+        let streams = (bucket?.remote.rateLimit ?? .max) / Remote.rateLimits.lowerBound
+        return max(link.peer == nil ? 4 : 1, TransferSlots.capacity / streams)
+    }
+    private var hasRoom: Bool { running.count * slotsPerKey < TransferSlots.capacity / 2 }
+
+    init(_ link: ReplicationLink, of worker: ReplicationWorker, holder: Int, slots: TransferSlots) {
+        self.link = link
+        self.worker = worker
+        self.slots = slots
+        self.holder = holder
+        lastWork = link.loop.eventLoop.now
+    }
+
+    func start() {
+        watch()
+        tick()
+    }
+
+    func stop() {
+        isStopped = true
+        timer?.cancel()
+        watchdog?.cancel()
+        bucket?.cancel()
+    }
+
+    // MARK: Shares
+
+    var failedKeys: Int { shares.reduce(0) { $0 + $1.failedKeys.count } }
+
+    /// Takes on the keys of a table that the worker has found. What it replaces is dropped by a later pass first.
+    func add(table: UInt64, keys: KeyRange) {
+        if let known = shares.first(where: { $0.overlaps(keys) }) {
+            if known.lease.table.table == table { known.isFound = true }
+            return
+        }
+        let share = ReplicationShare(keys, lease: ReplicationLease(link, table: table, holder: holder))
+        shares.insert(share, at: shares.firstIndex { $0.keys.reaches(beyond: keys.after) } ?? shares.endIndex)
+    }
+
+    /// Drops the shares that the last pass did not find, and stops with the last one.
+    func beginPass() {
+        for share in shares where !share.isFound || share.lease.isReplaced { share.lease.removeIfReplaced() }
+        shares.removeAll { !$0.isFound || $0.lease.isReplaced }
+        for share in shares { share.isFound = false }
+        if shares.isEmpty { stop() }
+    }
+
+    private func share(of key: [UInt8]) -> ReplicationShare? {
+        var (low, high) = (0, shares.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if shares[middle].keys.after.lexicographicallyPrecedes(key) { low = middle + 1 } else { high = middle }
+        }
+        guard low > 0 else { return nil }
+        let through = shares[low - 1].keys.through
+        return through.isEmpty || !through.lexicographicallyPrecedes(key) ? shares[low - 1] : nil
+    }
+
+    private var holdsLeases: Bool { running.values.allSatisfy(\.lease.isHeld) }
+
+    /// Ends running requests once a lease has lapsed, even if the tick that should renew it is stuck.
+    private func watch() {
+        if !holdsLeases { bucket?.cancel() }
+        watchdog = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.idleInterval) { [self] in watch() }
+    }
+
+    // MARK: Each second
+
+    private func tick() {
+        worker.refreshCluster()
+        loop.executor.spawn { [self] in
+            do throws(ReplicationFailure) { try await maintain() } catch { fail(nil, error) }
+            guard !isStopped else { return worker.dropStoppedLanes() }
+            worker.publish(self)
+            scheduleTick()
+        }
+    }
+
+    private func scheduleTick() {
+        if backlog.count > 0 || now < followUntil || shares.contains(where: \.isScanning) { lastWork = now }
+        let interval = now < lastWork + .minutes(1) ? Self.busyInterval : Self.idleInterval
+        timer = loop.eventLoop.assumeIsolated().scheduleTask(in: interval) { [self] in tick() }
+    }
+
+    private func maintain() async throws(ReplicationFailure) {
+        guard !isStopped else { return }
+        try await readRules()
+        guard await isRunningAfterTurn() else { return }
+        try await count()
+        guard await isRunningAfterTurn() else { return }
+        try await maintainLeases()
+        guard await isRunningAfterTurn() else { return }
+        beginSweep()
+        guard await isRunningAfterTurn() else { return }
+        try await advanceScans()
+        await loop.takeTurn()
+    }
+
+    private func isRunningAfterTurn() async -> Bool {
+        await loop.takeTurn()
+        return !isStopped
+    }
+
+    /// Follows changes of the bucket's settings. Stops the lane if the bucket or its destination is gone.
+    private func readRules() async throws(ReplicationFailure) {
+        let state: TableState
+        do { state = try await loop.replicas.read(link.table) } catch { throw ReplicationFailure(error) }
+        if state.isLive, state.head?.hasSettings(of: link.facts.head) == true { return }
+        guard state.isLive, let head = state.head,
+            let changed = ReplicationLink(loop, ContainerFacts(of: link.facts.hash, head: head), link.destination)
+        else {
+            stop()
+            for share in shares { share.lease.remove() }
+            if state.isSharded { ReplicationLease(link, table: ShardLayout.root, holder: holder).remove() }
+            return
+        }
+        // Another policy or author may allow what was denied.
+        let hasOtherRights = [S3Item.policy, RuleKind.replication.authorsItem].contains {
+            changed.facts.head.storedItem($0) != link.facts.head.storedItem($0)
+        }
+        if changed.digest != link.digest || hasOtherRights && (failedKeys > 0 || !running.isEmpty) {
+            for share in shares { share.scanAgain() }
+        }
+        link = changed
+    }
+
+    private func count() async throws(ReplicationFailure) {
+        for share in shares { share.beginScanIfDue(link, now: now) }
+        guard now >= nextCount else { return }
+        var busy: Set<ObjectIdentifier> = []
+        backlog = try await link.countBacklog { entry in
+            share(of: entry.key).map { busy.insert(ObjectIdentifier($0)) } != nil
+        }
+        let isPartial = backlog.seen >= ReplicationLink.maxCounted
+        for share in shares { share.hasWork = isPartial || busy.contains(ObjectIdentifier(share)) }
+        if backlog.seen > Self.shortBacklog { nextCount = now + Self.countInterval }
+        if busy.isEmpty, !isPartial, running.isEmpty { retries = RetrySchedule() }
+    }
+
+    private func maintainLeases() async throws(ReplicationFailure) {
+        for share in shares {
+            do {
+                try await share.lease.maintain(
+                    hasWork: share.hasWork || now < share.activeUntil || running.values.contains { $0 === share },
+                    problem: retries.problem, failed: share.failedKeys, isScanning: share.isScanning,
+                    lacksKey: bucket?.lacksKey == true)
+            } catch {
+                // A shard without a majority must not stop the others.
+                guard shares.count > 1 else { throw ReplicationFailure(error) }
+                worker.control.note(error: "\(link.table.path) to \(link.destination): \(ReplicationFailure(error))")
+            }
+            await loop.takeTurn()
+        }
+    }
+
+    private func beginSweep() {
+        dissolve(groups.closeSlow { running[$0] != nil })
+        if shares.contains(where: { $0.hasWork && $0.lease.isHeld }), connect() {
+            isSweepDue = true
+            unsettled = []
+            pump()
+        } else if worker.remotes[link.destination.remote]?.allows(link.facts.head.account) == true, connect(),
+            let bucket, now >= nextIdleCheck
+        {
+            nextIdleCheck = now + Self.idleCheckInterval
+            loop.executor.spawn { [self] in try? await identify(bucket) }
+        }
+    }
+
+    /// The scans keep the backlog short, so that new changes do not wait behind all existing objects.
+    private func advanceScans() async throws(ReplicationFailure) {
+        guard worker.control.timeToNextStep() == nil else { return }
+        // A count that was cut off may have seen only the entries of other nodes.
+        let waiting = backlog.seen >= ReplicationLink.maxCounted ? backlog.seen : backlog.count
+        var room = Self.shortBacklog - max(0, waiting - retries.refusedKeys)
+        let end = now + Self.busyInterval
+        // What is queued for a shard that cannot be sent yet would take the room of the others.
+        for share in shares.filter({ $0.isScanning && !$0.lease.awaitsHandover }) {
+            room = try await share.advanceScan(limit: room, now: now, until: end)
+            await loop.takeTurn()
+        }
+    }
+
+    // MARK: The remote
+
+    /// Follows the operator's changes of the remote. Returns whether there is one to use.
+    private func connect() -> Bool {
+        let remotes = worker.remotes
+        if let bucket, bucket.remote == remotes[link.destination.remote] { return true }
+        bucket?.isOpen = { false }
+        bucket?.cancel()
+        bucket = nil
+        do throws(ReplicationFailure) {
+            bucket = try RemoteBucket(loop, link.destination, for: link.facts.head.account, in: remotes)
+        } catch {
+            if retries.allows(at: now) { fail(nil, error) }
+            return false
+        }
+        bucket?.pace = slots.pace
+        bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.holdsLeases } ?? false }
+        (retries, checkedUntil) = (RetrySchedule(), .distantPast)
+        nextIdleCheck = .distantPast
+        return true
+    }
+
+    private func fail(_ key: [UInt8]?, _ failure: ReplicationFailure) {
+        guard !isStopped else { return }
+        retries.fail(key, failure, now: now)
+        if failure.kind == .unavailable { checkedUntil = .distantPast }
+        worker.control.note(error: "\(link.table.path) to \(link.destination): \(retries.problem)")
+    }
+
+    // MARK: The sweep
+
+    /// Starts a task for each key that may begin now. Every task of the sweep calls this again when it ends.
+    private func pump() {
+        while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), hasRoom, groups.hasRoom {
+            guard let batch = pending.first else { return refill() }
+            guard let share = share(of: batch.key), share.lease.isHeld, running[batch.key] == nil,
+                retries.allows(batch.key, at: now), !unsettled.contains(batch.key)
+            else {
+                pending.removeFirst()
+                dissolve(groups.finish(batch.entries, areSent: false))
+                continue
+            }
+            if let delay = worker.control.timeToNextStep() {
+                return holdSweep { [self] in await loop.sleep(min(delay, Self.busyInterval)) }
+            }
+            // What a repair sends depends on whether the remote replicates back by now.
+            let margin = batch.isRepair ? Self.checkInterval - Self.busyInterval : .zero
+            guard now + margin < checkedUntil else { return holdSweep { [self] in await check(bucket) } }
+            pending.removeFirst()
+            running[batch.key] = share
+            if link.peer != nil {
+                followUntil = now + Self.followDuration
+                share.activeUntil = followUntil
+            }
+            loop.executor.spawn { [self, slotsPerKey] in await run(batch, to: bucket, slots: slotsPerKey) }
+        }
+    }
+
+    /// Lets no further key begin until `step` has ended.
+    private func holdSweep(during step: @escaping () async -> Void) {
+        isWaiting = true
+        loop.executor.spawn { [self] in
+            await step()
+            isWaiting = false
+            await loop.takeTurn()
+            pump()
+        }
+    }
+
+    /// During an outage this is the only request, so nothing is read or written here in vain.
+    private func check(_ bucket: RemoteBucket) async {
+        // The result says nothing if an operator has changed the remote meanwhile.
+        do {
+            try await identify(bucket)
+            if bucket === self.bucket { checkedUntil = now + Self.checkInterval }
+        } catch {
+            if bucket === self.bucket { fail(nil, error) }
+        }
+    }
+
+    /// Checks the remote, and follows it if it has become a peer or ceased to be one.
+    private func identify(_ bucket: RemoteBucket) async throws(ReplicationFailure) {
+        let peer = try await bucket.check(from: link.facts.hash)
+        guard peer != link.peer, bucket.isOpen() else { return }
+        try await link.record(peer: peer)
+        try await readRules()
+    }
+
+    /// Reads the newest entries again soon, so that a change need not wait for the next tick.
+    private func follow() {
+        guard now < followUntil, !isFollowScheduled else { return }
+        isFollowScheduled = true
+        loop.eventLoop.assumeIsolated().scheduleTask(in: Self.followInterval) { [self] in
+            isFollowScheduled = false
+            guard marker == nil, pending.isEmpty, !isSweepDue else { return pump() }
+            let since = Timestamp(ticks: max(link.now.ticks, Self.followTicks) - Self.followTicks)
+            marker = BacklogEntry(time: since, key: []).name(in: link.destination)
+            pump()
+        }
+    }
+
+    /// Continues the sweep with its next page, or begins another if one is due.
+    private func refill() {
+        if marker == nil, isSweepDue {
+            marker = []
+            isSweepDue = false
+        }
+        guard let marker else { return follow() }
+        holdSweep { [self] in await readPage(after: marker) }
+    }
+
+    private func readPage(after marker: [UInt8]) async {
+        let open = groups.names
+        let page: TablePage
+        do { page = try await link.backlogPage(after: marker, limit: Self.page) } catch { return fail(nil, error) }
+        let rows = page.rows.filter { !open.contains($0.name) }
+        let entries = rows.flatMap { BacklogEntry.all(in: $0, of: link.destination) }
+        groups.open(entries)
+        var byKey = Dictionary(grouping: entries, by: \.key)
+        pending =
+            entries.compactMap { entry in
+                byKey.removeValue(forKey: entry.key).map { Batch(key: entry.key, entries: $0) }
+            }[...]
+        self.marker = page.next
+    }
+
+    /// After a failure the group is still in the backlog, and a later sweep reads it again.
+    private func dissolve(_ closed: [OpenGroups.Dissolution]) {
+        for group in closed where !isStopped {
+            loop.executor.spawn { [self] in
+                do throws(ReplicationFailure) { try await link.dissolve(group) } catch { fail(nil, error) }
+                groups.release(group.name)
+                await loop.takeTurn()
+                pump()
+            }
+        }
+    }
+
+    // MARK: One key
+
+    private func run(_ batch: Batch, to bucket: RemoteBucket, slots count: Int) async {
+        await slots.acquire(count)
+        await loop.takeTurn()
+        var isSent = false
+        do {
+            try await replicate(batch, over: link, to: bucket)
+            isSent = true
+            retries.succeed(batch.key)
+            _ = worker.control.step(1)
+        } catch {
+            // A request that the lane itself has interrupted is no failure of the remote.
+            if bucket.isOpen() { fail(batch.key, error) }
+        }
+        running[batch.key] = nil
+        slots.release(count)
+        dissolve(groups.finish(batch.entries, areSent: isSent))
+        pump()
+    }
+
+    /// Brings a key up to date, and then deletes those of its entries that are in no group.
+    ///
+    /// - Parameter link: stays the same throughout, even if the rules change.
+    private func replicate(_ batch: Batch, over link: ReplicationLink, to bucket: RemoteBucket)
+        async throws(ReplicationFailure)
+    {
+        guard bucket.isOpen() else { throw RemoteBucket.closed }
+        let failure: String?
+        if link.peer == nil {
+            failure = try await KeyReplication.run(link, bucket, key: batch.key, isRepair: batch.isRepair)
+        } else {
+            let outcome = try await PeerReplication.run(link, bucket, key: batch.key, batch.entries)
+            if outcome.isUnsettled { unsettled.insert(batch.key) }
+            failure = outcome.failure
+        }
+        running[batch.key]?.note(batch.key, failure: failure)
+        for entry in batch.entries where entry.group == nil {
+            try await link.remove(entry.name(in: link.destination))
+            await loop.takeTurn()
+        }
+    }
+}
