@@ -44,7 +44,8 @@ final class ReplicationShare {
     func advanceScan(limit: Int, now: NIODeadline, until end: NIODeadline) async throws(ReplicationFailure) -> Int {
         guard let scan, now >= scanStart else { return limit }
         let rest = try await scan.advance(limit: limit, until: end)
-        if scan.isComplete {
+        // After `scanAgain` this scan is for earlier rules, and its end must not postpone the next one.
+        if scan.isComplete, scan === self.scan {
             (self.scan, nextScan) = (nil, now + Self.scanInterval)
             failedKeys.endScan()
         }
