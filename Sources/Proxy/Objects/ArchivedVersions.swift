@@ -123,7 +123,7 @@ package struct ArchivedVersions {
             // Before the object was written, the key was deleted. So it is deleted again.
             if hasObject { return nil }
             if let previous = versions.first, !previous.isDeleteMarker,
-                (try? await copyBack(previous, from: archive, expected)) == true
+                try await copyBack(previous, from: archive, expected)
             {
                 _ = try await delete(previous, from: archive)
             }

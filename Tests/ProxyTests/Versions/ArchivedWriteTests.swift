@@ -55,6 +55,55 @@ import Testing
         }
     }
 
+    @Test func aConditionalDeletionSparesAnObjectThatIsWrittenMeanwhile() async throws {
+        try await TestProxy.run { proxy in
+            _ = try await Self.swift(proxy, "PUT /other")
+            _ = try await Self.swift(proxy, "PUT /main", ["X-History-Location": "other"])
+            for node in proxy.cluster.nodes { node.fault = Self.rewritingTheKeyWhileItIsArchived() }
+            _ = try await Self.swift(proxy, "PUT /main/key", body: Door.payload)
+            let delete = Door.s3("DELETE /main/key", ["If-Match": Door.etag])
+            #expect(try await proxy.send(delete.request(by: .owner)).status == 412)
+            #expect(try await Self.swift(proxy, "GET /main/key").status == 200)
+        }
+    }
+
+    @Test func aDeletionThatCannotRestoreAVersionKeepsItsMarker() async throws {
+        try await TestProxy.run { proxy in
+            _ = try await Self.swift(proxy, "PUT /other")
+            _ = try await Self.swift(proxy, "PUT /main", ["X-History-Location": "other"])
+            _ = try await Self.swift(proxy, "PUT /main/key", body: "old")
+            _ = try await Self.swift(proxy, "DELETE /main/key")
+            _ = try await Self.swift(proxy, "POST /main", ["X-Versions-Location": "other"])
+            for node in proxy.cluster.nodes { node.fault = .drops { if case .putObject = $0 { true } else { false } } }
+            #expect(try await Self.swift(proxy, "DELETE /main/key").status == 503)
+            proxy.cluster.heal()
+            #expect(try await Self.swift(proxy, "DELETE /main/key").status == 204)
+            #expect(try await Self.swift(proxy, "GET /main/key").body == "old")
+        }
+    }
+
+    private static func swift(_ proxy: TestProxy, _ line: String, _ headers: [String: String] = [:], body: String = "")
+        async throws -> TestProxy.Response
+    {
+        let door = Door(route: "Swift", credential: .token, line: line, headers: headers, body: body)
+        return try await proxy.send(door.request(by: .owner))
+    }
+
+    /// Repeats the write of the key, with a later timestamp, just before the first write to the archive.
+    private static func rewritingTheKeyWhileItIsArchived() -> FaultyNode.Fault {
+        let original = Mutex<PutObject?>(nil)
+        return .overtaken { request in
+            guard case .putObject(let put) = request, let head = try? ObjectHead(decoding: put.head) else { return nil }
+            guard head.container.elementsEqual("other".utf8) else {
+                original.withLock { $0 = put }
+                return nil
+            }
+            guard var again = original.withLock({ $0.take() }) else { return nil }
+            again.timestamp = put.timestamp
+            return .putObject(again)
+        }
+    }
+
     /// Deletes a part just before whatever is written after it.
     private static func clearingCopiedParts() -> FaultyNode.Fault {
         let pending = Mutex<DeleteObject?>(nil)

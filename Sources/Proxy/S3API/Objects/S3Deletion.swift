@@ -55,7 +55,7 @@ struct S3Deletion {
     private func removeArchiving() async throws -> Deleted {
         guard let record = try await permit.deletion.find() else { return try await applyConditionToAbsence() }
         guard condition.allows(record, now: request.now) else { throw S3Error(.preconditionFailed) }
-        _ = try await permit.deletion.run()
+        _ = try await permit.deletion.run(ifChanged: condition.isEmpty ? nil : record.reply.timestamp)
         return Deleted(version: permit.version?.text)
     }
 
