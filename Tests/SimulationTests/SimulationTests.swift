@@ -56,6 +56,10 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    @Test func tombstonesOfAnOnlyCopyArePurged() throws {
+        #expect(try Simulation(seed: 18_000_000_000_000_002).run().steps > 0)
+    }
+
     @Test func listingsGainReplicasUnderFaults() throws {
         var replicas: [Int] = []
         // Not every seed settles often enough.

@@ -427,9 +427,9 @@ extension Ring {
     fileprivate func firstPlaces(of device: UInt16, in alike: [UInt16]) -> [UInt32] {
         alike.indices.filter { partition in
             let others = Int(alike[partition])
-            guard others > 0 else { return false }
-            let primaries = primaries(of: partition).deviceIDs
-            return primaries.first == device && others == primaries.count - 1
+            // An only copy has no others, and its tombstones are purged too.
+            let primaries = primaries(of: partition)
+            return primaries.first == Int(device) && others == primaries.count - 1
         }.map { UInt32($0) }
     }
 }
