@@ -1,7 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
-.PHONY: bench-replication
+.PHONY: bench-replication bench-instructions
 .PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-disks bench-s3-daily bench-commands bench-audit
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
@@ -106,6 +106,11 @@ bench-s3-peers: release
 bench-s3-daily: release
 	scripts/install-dependencies peers
 	/usr/bin/python3 benchmarks/S3Peers/daily.py $(ARGS)
+
+# Instructions for one small S3 request; needs valgrind. `make bench-instructions ARGS="PROGRAM OTHER_PROGRAM"`.
+bench-instructions: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/S3Peers/instructions.py $(or $(ARGS),$(PROGRAM))
 
 # The speed of the development build as a share of the package's, as root.
 bench-builds: release build-program
