@@ -77,11 +77,13 @@ class APIWriter(Client):
             self.times.append(time.monotonic())
 
     def lost(self):
+        # A flavor that is created while the pages are read may be on none of them.
+        created = list(self.created)
         found, path = set(), "/compute/v2.1/flavors?limit=1000"
         while page := self.cloud.retry(self.cloud, "GET", path)["flavors"]:
             found |= {flavor["id"] for flavor in page}
             path = f"/compute/v2.1/flavors?limit=1000&marker={page[-1]['id']}"
-        return [name for name in self.created if name not in found]
+        return [name for name in created if name not in found]
 
 
 class S3Writer(Client):

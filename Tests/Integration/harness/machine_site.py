@@ -1,15 +1,23 @@
 """A second site beside a `MachineCloud`: one machine that shares buckets with the cloud and takes its backups."""
 
+import datetime
 import json
 
 from harness.machine_cloud import aws_client, exported
 from harness.machines import Machine, wait_until
 from harness.nodes import make_builders
 from harness.remotes import contents, listing, replicate, rule, versioned
+from harness.ringfort import BINARY
 from harness.s3 import Bucket
 from harness.uploads import PART, Upload
 
 SHARED, BACKUP_TARGET = "shared", "offsite"
+
+
+def dated(machine, bucket):
+    """The bucket's `listing` with its dates rounded down. Release 1.0.0 rounds them up."""
+    shift = datetime.timedelta(seconds=0 if str(machine.program) == str(BINARY) else 1)
+    return [(key, version, latest, date - shift, etag) for key, version, latest, date, etag in listing(bucket)]
 
 
 class MachineSite(Machine):
@@ -71,7 +79,7 @@ class MachineSite(Machine):
             reports = json.loads(node.ringfort("replication", "status", "--json"))["destinations"]
             return not any(one["backlog"] or one["scanning"] for one in reports if one["bucket"].endswith(SHARED))
 
-        wait_until(lambda: listing(ours) == listing(theirs), "both sites list the same versions", pause=2)
+        wait_until(lambda: dated(machine, ours) == dated(self, theirs), "both sites list the same versions", pause=2)
         for node in machine, self, machine:
             wait_until(lambda node=node: is_drained(node), f"{node.name} has no backlog", pause=2)
         assert {row[:2] for row in listing(ours)} == self.versions, (listing(ours), self.versions)

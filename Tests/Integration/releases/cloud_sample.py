@@ -10,11 +10,11 @@ from harness.machine_cloud import aws_client
 from harness.machine_site import BACKUP_TARGET
 from harness.machines import wait_until
 from harness.remotes import versioned
-from harness.ringfort import call
+from harness.ringfort import BINARY, call
 from harness.s3 import Bucket
 from harness.uploads import PART, Upload
 from harness.volume_export import Export
-from releases.recording import describe_bucket
+from releases.recording import describe_bucket, round_down
 
 CODED_POLICY, ENCRYPTED_TYPE = "cold", "secret"
 SHARD_ROWS = 50
@@ -194,6 +194,8 @@ class Sample:
     def describe(self):
         s3 = self.aws("s3")
         found = {name: describe_bucket(Bucket(s3, name)) for name in {name for name, _ in self.bodies}}
+        if str(self.machine.program) != str(BINARY):
+            found = json.loads(json.dumps(found), object_hook=round_down)
         for path in self.paths:
             (found[path],) = self.api("GET", path, headers={"X-Auth-Token": self.token}).json().values()
             found[path].pop("links", None)

@@ -63,11 +63,13 @@ def save_responses(name, responses, folder=FOURTH):
     (folder / f"{name}.json").write_text(json.dumps(responses, indent=1) + "\n")
 
 
-def load_responses(name, folder=FOURTH):
-    def round_down(fields):
-        dates = {key: datetime.datetime.fromisoformat(fields[key]) for key in DATES & fields.keys()}
-        return fields | {key: (date - datetime.timedelta(seconds=1)).isoformat() for key, date in dates.items()}
+def round_down(fields):
+    """An `object_hook` that makes the dates of a response of those releases what today's program shows."""
+    dates = {key: datetime.datetime.fromisoformat(fields[key]) for key in DATES & fields.keys()}
+    return fields | {key: (date - datetime.timedelta(seconds=1)).isoformat() for key, date in dates.items()}
 
+
+def load_responses(name, folder=FOURTH):
     return json.loads((folder / f"{name}.json").read_text(), object_hook=round_down)
 
 
