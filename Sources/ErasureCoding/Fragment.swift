@@ -23,8 +23,8 @@ package enum Fragment {
         (1...UInt64(scheme.fragments)).contains(dataTimestamp.rawValue) ? Int(dataTimestamp.rawValue) - 1 : nil
     }
 
-    /// Whether a fragment with this timestamp is sealed: its upload is over, and this is the time of its record.
-    package static func isSealed(_ timestamp: Timestamp) -> Bool {
+    /// Whether a fragment with this timestamp is confirmed: its upload is over, and this is the time of its record.
+    package static func isConfirmed(_ timestamp: Timestamp) -> Bool {
         timestamp.rawValue > UInt64(ErasureScheme.maximumFragments)
     }
 

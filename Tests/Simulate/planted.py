@@ -283,8 +283,8 @@ BUGS += [
     (
         "sharing: the links of replaced copies stay",
         "ObjectServer/Links/LinkSweep.swift",
-        "held.object == nil || held.order.body != link.sealedAt",
-        "held.object == nil || !PLANTED && held.order.body != link.sealedAt",
+        "held.object == nil || held.order.body != link.confirmedAt",
+        "held.object == nil || !PLANTED && held.order.body != link.confirmedAt",
     ),
     (
         "sharing: a link is made to a newer body",

@@ -116,7 +116,7 @@ final class FragmentScan: @unchecked Sendable {
             return ([], next)
         }
 
-        // A fragment's key starts like its object's, and it is sealed with the time of the record's body.
+        // A fragment's key starts like its object's, and it is confirmed with the time of the record's body.
         var bodies: [PathHash: Int] = [:]
         for (hash, version) in fragments { bodies[PathHash(high: hash.high, low: version.timestamp), default: 0] += 1 }
         var matched: Set<PathHash> = []

@@ -38,7 +38,7 @@ struct FragmentSurvey {
     }
 
     /// The time of the body's record, if its upload is known to be over.
-    var sealedAt: Timestamp? { copies.map(\.timestamp).filter(Fragment.isSealed).max() }
+    var confirmedAt: Timestamp? { copies.map(\.timestamp).filter(Fragment.isConfirmed).max() }
 
     func copy(on device: UInt16) -> Copy? { copies.first { $0.device == device } }
 
@@ -85,11 +85,11 @@ enum BodyUse: Equatable {
 
     /// Whether no reader can ever be sent to the body again.
     ///
-    /// A running upload may write its record again above a newer version, so it has to be sealed or long over.
-    /// If a sealed body's record is missing without a newer version, it may be on disks that an operator will put back.
-    func isGarbage(sealedAt: Timestamp?, age: TimeAmount, _ settings: FragmentSettings) -> Bool {
+    /// A running upload may write its record again above a newer version, so it has to be confirmed or long over.
+    /// If a confirmed body's record is missing without a newer version, it may be on disks that an operator will put back.
+    func isGarbage(confirmedAt: Timestamp?, age: TimeAmount, _ settings: FragmentSettings) -> Bool {
         guard case .unreferenced(let current) = self else { return false }
-        guard let sealedAt else { return age >= settings.orphanAge }
-        return sealedAt < current || age >= (sealedAt == current ? settings.orphanAge : settings.lostRecordAge)
+        guard let confirmedAt else { return age >= settings.orphanAge }
+        return confirmedAt < current || age >= (confirmedAt == current ? settings.orphanAge : settings.lostRecordAge)
     }
 }

@@ -25,7 +25,7 @@ package struct FragmentSettings: Sendable {
     }
 }
 
-/// Puts one body's fragment on a device of this node in order: rebuilds it, seals it, or deletes the body as garbage.
+/// Puts one body's fragment on a device of this node in order: rebuilds it, confirms it, or deletes the body as garbage.
 ///
 /// The replicator compares fragments as it compares replicas, and calls this where it would fetch a replica.
 /// Unchecked: bound to its event loop.
@@ -136,8 +136,8 @@ final class Reconstructor: @unchecked Sendable {
             if survey.isComplete, let owner = subject.ownerOfDamaged { noteIncomplete(subject.key, of: owner) }
             return survey.isComplete ? giveUp(subject) : failed(.unreachable, "no fragment is reachable")
         }
-        if !isSuspect, survey.sealedAt != nil, subject.own.kind == .live || sources(subject, survey) != nil {
-            return repair(subject, survey, sealedAt: survey.sealedAt, use: .unknown)
+        if !isSuspect, survey.confirmedAt != nil, subject.own.kind == .live || sources(subject, survey) != nil {
+            return repair(subject, survey, confirmedAt: survey.confirmedAt, use: .unknown)
         }
         // The age is taken before the records are read: none can be sent after that if the body is old.
         let age = age(of: subject.key)
@@ -151,14 +151,14 @@ final class Reconstructor: @unchecked Sendable {
             let use = BodyUse(of: subject.key.hash.low, records)
             if case .referenced = use {
                 reportIfLost(subject, survey, of: object, records)
-                if survey.sealedAt != nil { resetAge(of: subject.key) }
+                if survey.confirmedAt != nil { resetAge(of: subject.key) }
             }
-            if use.isGarbage(sealedAt: survey.sealedAt, age: age, settings) { return delete(subject, survey) }
-            var sealedAt = survey.sealedAt
-            if case .referenced(let recordedAt) = use, sealedAt != nil || age >= settings.orphanAge {
-                sealedAt = max(sealedAt ?? .never, recordedAt)
+            if use.isGarbage(confirmedAt: survey.confirmedAt, age: age, settings) { return delete(subject, survey) }
+            var confirmedAt = survey.confirmedAt
+            if case .referenced(let recordedAt) = use, confirmedAt != nil || age >= settings.orphanAge {
+                confirmedAt = max(confirmedAt ?? .never, recordedAt)
             }
-            return repair(subject, survey, sealedAt: sealedAt, use: use)
+            return repair(subject, survey, confirmedAt: confirmedAt, use: use)
         }.nonisolated()
     }
 
@@ -236,16 +236,16 @@ final class Reconstructor: @unchecked Sendable {
     }
 
     private func repair(
-        _ subject: Subject, _ survey: FragmentSurvey, sealedAt: Timestamp?, use: BodyUse
+        _ subject: Subject, _ survey: FragmentSurvey, confirmedAt: Timestamp?, use: BodyUse
     ) -> EventLoopFuture<Outcome> {
         guard let index = subject.index else { return failed(.busy, "the partition is not this device's") }
         let sources = sources(subject, survey)
         guard let own = survey.copy(on: subject.device) else {
             if let sources, subject.own.kind == .quarantined {
                 let damaged = Timestamp(rawValue: subject.own.timestamp)
-                return replace(damaged, of: subject, index: index, from: sources, sealedAt: sealedAt)
+                return replace(damaged, of: subject, index: index, from: sources, confirmedAt: confirmedAt)
             }
-            if let sources { return rebuild(subject, index: index, from: sources, sealedAt: sealedAt) }
+            if let sources { return rebuild(subject, index: index, from: sources, confirmedAt: confirmedAt) }
             // The leaving device has another primary's fragment, and keeps it until that one has it.
             if subject.leavingDevice.flatMap(survey.copy(on:)) != nil { return done(.stored(bytes: 0)) }
             if case .unreferenced = use { return giveUp(subject) }
@@ -254,36 +254,37 @@ final class Reconstructor: @unchecked Sendable {
         if own.index != index {
             // The device was a handoff or had another place in the ring. It keeps that fragment until its primary has it.
             let indexes = subject.primaries.map { survey.copy(on: $0)?.index }
-            if indexes.dropFirst(own.index).first == own.index, sealedAt != nil, let sources {
-                return replace(own.timestamp, of: subject, index: index, from: sources, sealedAt: sealedAt)
+            if indexes.dropFirst(own.index).first == own.index, confirmedAt != nil, let sources {
+                return replace(own.timestamp, of: subject, index: index, from: sources, confirmedAt: confirmedAt)
             }
             guard Set(indexes.compactMap { $0 }).count == indexes.count else {
                 return failed(.busy, "the device still holds another fragment")
             }
         }
-        guard let sealedAt, sealedAt > own.timestamp else { return done(.stored(bytes: 0)) }
+        guard let confirmedAt, confirmedAt > own.timestamp else { return done(.stored(bytes: 0)) }
         let base = Fragment.dataTimestamp(index: own.index).rawValue
         return write(
-            .updateMetadata(subject.key, timestamp: sealedAt.rawValue, baseDataTimestamp: base, metadata: own.head),
+            .updateMetadata(subject.key, timestamp: confirmedAt.rawValue, baseDataTimestamp: base, metadata: own.head),
             to: subject.log)
     }
 
     /// The log would not let a fragment with a lower index overwrite the present one, so that goes first.
     private func replace(
-        _ present: Timestamp, of subject: Subject, index: Int, from sources: [FragmentSurvey.Copy], sealedAt: Timestamp?
+        _ present: Timestamp, of subject: Subject, index: Int, from sources: [FragmentSurvey.Copy],
+        confirmedAt: Timestamp?
     ) -> EventLoopFuture<Outcome> {
         write(.evict(subject.key, timestamp: present.rawValue), to: subject.log).assumeIsolated().flatMap { [self] in
             guard case .stored = $0 else { return done($0) }
-            return rebuild(subject, index: index, from: sources, sealedAt: sealedAt)
+            return rebuild(subject, index: index, from: sources, confirmedAt: confirmedAt)
         }.nonisolated()
     }
 
     private func rebuild(
-        _ subject: Subject, index: Int, from sources: [FragmentSurvey.Copy], sealedAt: Timestamp?
+        _ subject: Subject, index: Int, from sources: [FragmentSurvey.Copy], confirmedAt: Timestamp?
     ) -> EventLoopFuture<Outcome> {
         // A damaged copy can only be replaced at its own time or later.
         let timestamp = max(
-            sealedAt ?? Fragment.dataTimestamp(index: index), Timestamp(rawValue: subject.own.timestamp))
+            confirmedAt ?? Fragment.dataTimestamp(index: index), Timestamp(rawValue: subject.own.timestamp))
         let (head, length, data) = (sources[0].head, sources[0].length, Fragment.dataTimestamp(index: index))
         return subject.log.workers.run(on: eventLoop, as: .repair) { [log = subject.log, key = subject.key] in
             log.twin(of: key, head: head, dataTimestamp: data, length: length)

@@ -20,7 +20,7 @@ final class LinkSweep: @unchecked Sendable {
         var next = PathHash(high: 0, low: 0)
         /// Whether the current step has deleted one.
         var hasGarbage = false
-        /// Since when links have had no record or no seal: those that this cycle has met, and the one before.
+        /// Since when links have had no record or no confirmation: those that this cycle has met, and the one before.
         var sightings: [PathHash: NIODeadline] = [:]
         var earlier: [PathHash: NIODeadline] = [:]
     }
@@ -35,7 +35,7 @@ final class LinkSweep: @unchecked Sendable {
 
     /// As long as both stay the same, so does the record that a link was found to belong to.
     private struct Evidence: Equatable {
-        var sealedAt: Timestamp?
+        var confirmedAt: Timestamp?
         /// Of the hashes around the record, on its first replica.
         var digest: UInt64
     }
@@ -44,7 +44,7 @@ final class LinkSweep: @unchecked Sendable {
     private struct Summary: Sendable {
         /// `nil` if the link could not be read.
         var owner: PathHash?
-        var sealedAt: Timestamp?
+        var confirmedAt: Timestamp?
     }
 
     private struct Link: Sendable {
@@ -52,7 +52,7 @@ final class LinkSweep: @unchecked Sendable {
         var owner: PathHash
         var object: StoredObject
 
-        var sealedAt: Timestamp? { [Timestamp(rawValue: object.timestamp)].first(where: Fragment.isSealed) }
+        var confirmedAt: Timestamp? { [Timestamp(rawValue: object.timestamp)].first(where: Fragment.isConfirmed) }
     }
 
     private let server: ObjectServer
@@ -124,7 +124,7 @@ final class LinkSweep: @unchecked Sendable {
         IndexSelection("swept", linksIn: space.keys) { log, key in
             guard ring.primaries(of: key.hash).deviceIDs.first == space.device else { return nil }
             do {
-                return try link(key, in: log).map { Summary(owner: $0.owner, sealedAt: $0.sealedAt) }
+                return try link(key, in: log).map { Summary(owner: $0.owner, confirmedAt: $0.confirmedAt) }
             } catch {
                 return Summary()
             }
@@ -171,11 +171,11 @@ final class LinkSweep: @unchecked Sendable {
         }
     }
 
-    /// Whether the record has the body that the link was sealed for. If no replica replies, it is taken to.
+    /// Whether the record has the body that the link was confirmed for. If no replica replies, it is taken to.
     ///
     /// - Parameter digest: was taken before this call, so that any later change of the record changes it.
     private func isInUse(_ hash: PathHash, _ link: Summary, digest: UInt64?, _ space: Space) -> EventLoopFuture<Bool> {
-        let evidence = digest.flatMap { $0 == 0 ? nil : Evidence(sealedAt: link.sealedAt, digest: $0) }
+        let evidence = digest.flatMap { $0 == 0 ? nil : Evidence(confirmedAt: link.confirmedAt, digest: $0) }
         if let evidence, knowledge[space]?.inUse[hash] == evidence { return eventLoop.makeSucceededFuture(true) }
         knowledge[space]?.inUse[hash] = nil
         guard let owner = link.owner else { return eventLoop.makeSucceededFuture(false) }
@@ -188,7 +188,7 @@ final class LinkSweep: @unchecked Sendable {
         return version.map { [self] held in
             guard let held else { return true }
             // Its index is enough to tell that nothing has changed.
-            if held.object == nil || held.order.body != link.sealedAt { return false }
+            if held.object == nil || held.order.body != link.confirmedAt { return false }
             if held.device == first, knowledge[space]?.inUse.count ?? 0 < Self.maxInUse {
                 knowledge[space]?.inUse[hash] = evidence
             }
@@ -215,8 +215,8 @@ final class LinkSweep: @unchecked Sendable {
     /// A majority with a newer version is enough. Waiting for a node that is down could outlast the tombstones.
     private static func use(of link: Link, _ records: [HeldObject?]) -> BodyUse {
         let use = BodyUse(of: link.key.hash.low, records)
-        guard use == .unknown, let sealedAt = link.sealedAt else { return use }
-        let newer = records.compactMap { $0?.order.body }.filter { $0 > sealedAt }
+        guard use == .unknown, let confirmedAt = link.confirmedAt else { return use }
+        let newer = records.compactMap { $0?.order.body }.filter { $0 > confirmedAt }
         return newer.count > records.count / 2 ? .unreferenced(newer[0]) : use
     }
 
@@ -227,7 +227,7 @@ final class LinkSweep: @unchecked Sendable {
             ObjectAddress(device: device, policy: space.keys, hash: link.key.hash)
         }
         var requests: [(device: UInt16, request: StorageRequest)] = []
-        if use.isGarbage(sealedAt: link.sealedAt, age: age, settings) {
+        if use.isGarbage(confirmedAt: link.confirmedAt, age: age, settings) {
             cycles[space, default: Cycle()].hasGarbage = true
             let timestamp = max(now(), Timestamp(rawValue: link.object.timestamp).next)
             requests = ring.primaries(of: link.key.hash).deviceIDs.map {
@@ -237,14 +237,14 @@ final class LinkSweep: @unchecked Sendable {
                         DeleteObject(address: address($0), timestamp: timestamp, row: nil, name: [], isPatient: true))
                 )
             }
-        } else if case .referenced(let recordedAt) = use, link.sealedAt != nil || age >= settings.orphanAge {
+        } else if case .referenced(let recordedAt) = use, link.confirmedAt != nil || age >= settings.orphanAge {
             cycles[space]?.sightings[link.key.hash] = nil
-            let seal = UpdateObject(
+            let confirmation = UpdateObject(
                 address: address(space.device), timestamp: recordedAt,
                 base: Timestamp(rawValue: link.object.dataTimestamp),
                 row: nil, head: link.object.metadata)
             // The replicator brings it to the others.
-            if recordedAt.rawValue > link.object.timestamp { requests = [(space.device, .updateObject(seal))] }
+            if recordedAt.rawValue > link.object.timestamp { requests = [(space.device, .updateObject(confirmation))] }
         }
         let replies = requests.compactMap {
             server.nodes.node(ofDevice: $0.device)?.ask($0.request, within: Self.timeout, on: eventLoop)
