@@ -40,7 +40,7 @@ struct WorkersCommand: ParsableCommand {
             let directory = ClusterDirectory(data)
             let identity = try directory.open()
             let node = try NodeFile.read(from: directory)
-            let client = try NodeClient(identity: identity)
+            let client = try NodeClient(of: directory, identity: identity)
             defer { client.close() }
             let answers = try requests.map {
                 try WorkersCommand.reports(in: try client.ask($0, host: node.host, port: node.storagePort))
@@ -56,7 +56,7 @@ struct WorkersCommand: ParsableCommand {
             let directory = ClusterDirectory(data)
             let identity = try directory.open()
             let client = ClusterClient(
-                client: try NodeClient(identity: identity), node: try NodeFile.read(from: directory))
+                client: try NodeClient(of: directory, identity: identity), node: try NodeFile.read(from: directory))
             defer { client.client.close() }
             let asked = try WorkersCommand.nodes(named: names, in: client.map()).map { node in
                 (node, requests.map { client.client.begin($0, to: node) })
@@ -197,7 +197,7 @@ struct WorkersCommand: ParsableCommand {
         /// `nil` if this node has no such worker.
         private func unit() throws -> String? {
             let directory = ClusterDirectory(options.store.data)
-            let client = try NodeClient(identity: directory.open())
+            let client = try NodeClient(of: directory)
             defer { client.close() }
             let node = try NodeFile.read(from: directory)
             let workers = try WorkersCommand.reports(in: client.ask(.workers, host: node.host, port: node.storagePort))

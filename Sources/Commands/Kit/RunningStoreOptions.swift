@@ -29,9 +29,7 @@ package struct RunningStoreOptions: ParsableArguments {
         let directory = ClusterDirectory(data)
         let identity = try directory.open()
         let node = try NodeFile.read(from: directory)
-        // Every node would log a first attempt in the clear as a rejected peer.
-        let encryption = LinkEncryption(isOn: (try? directory.storedMap())?.encryptsLinks == true)
-        let client = ClusterClient(client: try NodeClient(identity: identity, encryption: encryption), node: node)
+        let client = ClusterClient(client: try NodeClient(of: directory, identity: identity), node: node)
         defer { client.client.close() }
         return try body(client)
     }

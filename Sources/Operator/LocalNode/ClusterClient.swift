@@ -200,7 +200,7 @@ extension ClusterClient {
     /// The free share of the fullest device on the nodes that respond.
     package static func freeShare(askingNodeIn directory: ClusterDirectory) throws -> Double {
         let node = try NodeFile.read(from: directory)
-        let cluster = ClusterClient(client: try NodeClient(identity: try directory.open()), node: node)
+        let cluster = ClusterClient(client: try NodeClient(of: directory), node: node)
         defer { cluster.client.close() }
         let devices = try cluster.statuses(cluster.map()).values.flatMap(\.devices).filter { $0.totalBytes > 0 }
         return devices.map { $0.state == "full" ? 0 : Double($0.freeBytes) / Double($0.totalBytes) }.min() ?? 1

@@ -1,3 +1,4 @@
+import ClusterMap
 import Daemon
 import Glibc
 import Logging
@@ -55,6 +56,13 @@ package final class NodeClient {
     package init(identity: ClusterIdentity, encryption: LinkEncryption = .whenAsked) throws {
         credentials = try identity.wireCredentials()
         self.encryption = encryption
+    }
+
+    /// Encrypts from the start if the directory's map demands that. A node would log a first attempt in the clear as
+    /// a rejected peer.
+    package convenience init(of directory: ClusterDirectory, identity: ClusterIdentity? = nil) throws {
+        let encryption = LinkEncryption(isOn: (try? directory.storedMap())?.encryptsLinks == true)
+        try self.init(identity: identity ?? directory.open(), encryption: encryption)
     }
 
     package static let timeout = TimeAmount.seconds(5)

@@ -91,11 +91,15 @@ struct ObjectCommand: ParsableCommand {
                 return holding("deleted", ["timestamp": .string(time)], " at \(time)")
             case .object(let object):
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
-                let etag = (try? ObjectHead(decoding: object.head)).map { ByteText.hex($0.etag) } ?? []
+                let head = try? ObjectHead(decoding: object.head)
+                let etag = head.map { ByteText.hex($0.etag) } ?? []
                 let bytes =
                     SharedBody.mayBeIn(object) ? ObjectHead.size(of: object.head) : FragmentedBody(of: object)?.size ?? object.bodyLength
                 let tag = String(decoding: etag, as: UTF8.self)
                 let details = JSONValue(fields: ["timestamp": time, "bytes": bytes, "etag": tag])
+                if let version = head?.currentVersion.map({ String(decoding: $0.text, as: UTF8.self) }) {
+                    return holding("live", details.adding(["version": version]), " at \(time), points to version \(version)")
+                }
                 return holding("live", details, " at \(time), \(bytes) bytes, etag \(tag)")
             case .failed(let failure):
                 return holding("unknown", ["reason": .string("\(failure.reason)")], " (\(failure.reason))")

@@ -22,7 +22,7 @@ package final class ReplicaQuestions {
     package init(_ directory: ClusterDirectory) throws {
         self.directory = directory
         identity = try directory.open()
-        client = try NodeClient(identity: identity)
+        client = try NodeClient(of: directory, identity: identity)
     }
 
     package func close() { client.close() }

@@ -34,7 +34,7 @@ struct HostCommand: ParsableCommand {
     ) throws -> Response {
         let host = HostIdentity(
             name: try HostSettings(directory).name, nodeID: try MemberFile.openOrCreate(directory).node, address: "")
-        let client = try NodeClient(identity: directory.open())
+        let client = try NodeClient(of: directory)
         defer { client.close() }
         return try CallClient(client, in: directory).ask(
             any: directory.storedMap()?.controlMembers ?? [], call, .init(host: host, value: request))

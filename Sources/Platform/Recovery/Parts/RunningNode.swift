@@ -10,7 +10,7 @@ struct RunningNode: Sendable {
     /// Asks it as any command does.
     func ask<Result>(_ body: (ClusterClient) throws -> Result) throws -> Result {
         let node = try NodeFile.read(from: directory)
-        let cluster = ClusterClient(client: try NodeClient(identity: try directory.open()), node: node)
+        let cluster = ClusterClient(client: try NodeClient(of: directory), node: node)
         defer { cluster.client.close() }
         return try body(cluster)
     }

@@ -73,7 +73,7 @@ package final class StoreAdministration: ServiceAssembly {
     func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {
         do {
             let node = try NodeFile.read(from: context.directory)
-            let client = ClusterClient(client: try NodeClient(identity: try context.directory.open()), node: node)
+            let client = ClusterClient(client: try NodeClient(of: context.directory), node: node)
             defer { client.client.close() }
             return try body(client, try client.map())
         } catch let error as CommandError {
