@@ -30,6 +30,7 @@ class PolicyTests(StoreTestCase):
         return ringfort_json("policy", action, "--data", cls.store.data, *arguments)
 
     def copies(self, name):
+        sync_replicas(self.store)
         where = ringfort_json("object", "where", "--data", self.store.data, name)
         return [place["holds"]["state"] for place in where["primaries"]]
 
