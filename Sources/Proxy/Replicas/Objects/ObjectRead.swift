@@ -209,7 +209,9 @@ package final class ObjectRead: DeadlineQueue.Entry {
         case .answer(let index, let stale):
             guard let reply = questions[index].reply else { return finish(.unavailable(lastFailure)) }
             source = index
-            guard !stale.isEmpty else { return finish(.found(reply)) }
+            // A link never changes and is on a majority before its copy exists, so its replicas differ only in what is
+            // of no use to a reader: whether it has been confirmed.
+            guard !stale.isEmpty, BodyLink(head: reply.head) == nil else { return finish(.found(reply)) }
             if reply.bodyLength > loop.limits.inlineBody, quorum.lacking(reply.version) > 0, mayWait {
                 return askAgain()
             }
