@@ -74,6 +74,15 @@ struct AuditChainTests {
         #expect(report.problems == [] && report.notes == [] && report.records == 30 && report.heads == [links[15]])
     }
 
+    @Test(arguments: [3, nil]) func aLossIsCountedOrElseReported(count: Int?) throws {
+        var loss = AuditRecord(service: "audit", action: "audit:lost", result: .failure)
+        loss.count = count
+        let lines = AuditLine.all(in: loss.line(microseconds: 1_600_000_000, serial: 1))
+        let report = try AuditVerification(archive, known: [archive.append(lines, after: links[15], node: "one")])
+        #expect(report.notes.map { $0.hasPrefix("3 record(s) were lost") } == (count == nil ? [] : [true]))
+        #expect(report.problems.map { $0.hasSuffix("'count' is missing.") } == (count == nil ? [true] : []))
+    }
+
     @Test(arguments: [1, 7, 15]) func aRemovedBatchIsFound(_ sequence: Int) throws {
         store.remove(try store.name(ofBatch: sequence))
         #expect(try problems().count == 1)

@@ -17,6 +17,13 @@ struct FailoverRulesTests {
         rules.note(keys, now: start)
     }
 
+    @Test mutating func aDamagedUpgradeRecordIsReported() {
+        #expect(keys.upgrade == nil)
+        write(DatabaseKeys.Name.upgrade, #"{"version": "17", "node": "a", "stage": "converted"}"#)
+        #expect(keys.upgrade?.stage == .failed)
+        #expect(keys.upgrade?.problem?.hasSuffix("'version' is not of type 'integer'") == true)
+    }
+
     private mutating func write(_ name: String, _ value: String?) {
         index += 1
         keys.entries[name] = value.map { DatabaseKeys.Entry(value: $0, index: index) }

@@ -1,3 +1,4 @@
+import JSON
 import Synchronization
 import Testing
 
@@ -32,6 +33,13 @@ struct NodeCallTests {
         table.serve(call) { _ in throw Fault.conflict("no") }
         let fault = #expect(throws: Fault.self) { try call.read(table.response(to: call.message(1))) }
         #expect(fault?.status == 409)
+    }
+
+    @Test func aNumberInAStringIsRefused() {
+        table.serve(call) { [$0] }
+        let response = table.response(to: NodeCall<String, [Int]>("test").message("10"))
+        #expect(response.body == nil && response.detail == "'test' is not of type 'integer'")
+        #expect(throws: InvalidValue.self) { try call.read(CallResponse(body: .array([.string("10")]))) }
     }
 }
 

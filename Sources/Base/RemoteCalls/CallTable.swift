@@ -111,7 +111,7 @@ package final class CallTable: Sendable {
     }
 
     private static func body<Request: Decodable>(of request: CallRequest) throws -> Request {
-        try ValueDecoder.decode(Request.self, from: request.body ?? .null, named: request.name, source: .lenientRequest)
+        try ValueDecoder.decode(Request.self, from: request.body ?? .null, named: request.name, source: .stored)
     }
 
     /// The generation is the FNV-1a hash of the body, so all nodes give the same one.

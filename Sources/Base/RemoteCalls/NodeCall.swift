@@ -27,8 +27,7 @@ package struct NodeCall<Request: Codable & Sendable, Response: Codable & Sendabl
         if let status = response.status {
             throw Fault(UInt16(clamping: status), response.message ?? "", detail: response.detail)
         }
-        return try ValueDecoder.decode(
-            Response.self, from: response.body ?? .null, named: name, source: .lenientRequest)
+        return try ValueDecoder.decode(Response.self, from: response.body ?? .null, named: name, source: .stored)
     }
 }
 
@@ -87,8 +86,7 @@ package struct CallEnvelope: Sendable {
     /// `nil` for what no node of the cluster has sent.
     package func open<Message: StoredValue>(_ sealed: [UInt8]) -> Message? {
         guard let bytes = try? box.open(sealed, context: Self.context(Message.self)) else { return nil }
-        return try? ValueDecoder.decode(
-            Message.self, from: JSONValue(parsing: bytes), named: "", source: .lenientRequest)
+        return try? JSONValue(parsing: bytes).read()
     }
 
     private static func context(_ type: Any.Type) -> [UInt8] {

@@ -59,7 +59,9 @@ package struct AuditVerification: StoredValue {
                 }
                 (hash, head) = (batch.link.hash, batch.link)
                 records += batch.lines.count
-                lost += Self.lostRecords(in: batch)
+                do { lost += try Self.lostRecords(in: batch) } catch {
+                    problems.append("Batch \(name.sequence) of \(node) reports lost records, but \(error).")
+                }
             }
             guard let head else { continue }
             heads.append(head)
@@ -99,14 +101,15 @@ package struct AuditVerification: StoredValue {
         }
     }
 
-    private static func lostRecords(in batch: AuditArchive.Batch) -> Int {
+    private static func lostRecords(in batch: AuditArchive.Batch) throws -> Int {
+        struct Loss: Decodable { let count: Int }
         guard batch.bytes.contains(text: "\"audit:lost\"") else { return 0 }
         var count = 0
         for line in batch.lines {
             guard let record = try? JSONValue(parsing: line.bytes), record["service"]?.string == "audit" else {
                 continue
             }
-            if record["action"]?.string == "audit:lost" { count += record["count"]?.integer ?? 0 }
+            if record["action"]?.string == "audit:lost" { count += try record.read(as: Loss.self).count }
         }
         return count
     }

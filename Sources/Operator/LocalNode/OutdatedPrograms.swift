@@ -39,7 +39,7 @@ extension ClusterDirectory {
         guard let identity = try? load(), identity.finishedFormats == nil, let map = try? storedMap(),
             let own = try? MemberFile.open(self)?.node
         else { return }
-        let client = try NodeClient(identity: identity)
+        let client = try NodeClient(of: self, identity: identity)
         defer { client.close() }
         let replies = map.nodes.filter { $0.id != own }.map { ($0.name, client.begin(.program, to: $0)) }
         let outdated = try replies.compactMap { name, reply -> String? in

@@ -70,7 +70,13 @@ struct DatabaseKeys: Sendable {
     var isStrict: Bool { json(Name.config)["synchronous_mode_strict"] == true }
     var lifetime: Int? { json(Name.config)["ttl"]?.integer }
 
-    var upgrade: Upgrade? { try? json(Name.upgrade).read(as: Upgrade.self) }
+    /// A damaged record counts as a failed upgrade, which is reported and does not keep a failover from happening.
+    var upgrade: Upgrade? {
+        guard let entry = entries[Name.upgrade] else { return nil }
+        do { return try JSONValue(parsing: Array(entry.value.utf8)).read(as: Upgrade.self) } catch {
+            return Upgrade(version: 0, node: "", stage: .failed, problem: "its record in etcd is damaged: \(error)")
+        }
+    }
 
     /// Patroni's word for what a member's PostgreSQL does; `nil` if its Patroni is down.
     func state(of member: String) -> String? { json(Name.member(member))["state"]?.string }
