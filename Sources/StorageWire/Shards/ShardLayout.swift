@@ -1,19 +1,5 @@
 import NIOCore
 
-/// The names after one and through another. An empty bound is open.
-package struct KeyRange: Equatable, Sendable {
-    package var after: [UInt8]
-    package var through: [UInt8]
-
-    package init(after: [UInt8] = [], through: [UInt8] = []) {
-        self.after = after
-        self.through = through
-    }
-
-    /// The first name that is past the range, as a listing's end marker.
-    package var end: [UInt8] { through.isEmpty ? [] : through + [0] }
-}
-
 /// Which table holds which rows of a container. Decision 60 has the protocol.
 package struct ShardLayout: Equatable, Sendable {
     /// The names after `after`, through the next segment's `after`.

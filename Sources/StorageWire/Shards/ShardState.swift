@@ -4,12 +4,14 @@ package import Ring
 /// What the head of a table says about the sharding of its container. Every field only grows, so replicas merge in any
 /// order.
 package struct ShardState: Equatable, Sendable {
-    package enum Stage: UInt8, Sendable {
+    package enum Stage: UInt8, Comparable, Sendable {
         case open = 0
         /// It takes no more rows from clients.
         case fenced = 1
         /// Its rows have been copied, and its replicas drop them.
         case retired = 2
+
+        package static func < (left: Stage, right: Stage) -> Bool { left.rawValue < right.rawValue }
     }
 
     /// The sums of all shards, as last measured.
@@ -42,7 +44,13 @@ package struct ShardState: Equatable, Sendable {
     package var stage: Stage
 
     // Of a shard.
+    /// It only shrinks: once, when the shard is closed.
     package var range = KeyRange()
+    /// The stage of the names above `range`, which a closed shard has handed to other tables.
+    package var upperStage = Stage.open
+    /// Which of the tables that share its range it is, and how many they are.
+    package var stripe: UInt16 = 0
+    package var stripeCount: UInt16 = 1
     /// When the copying into it had ended; `.never` before.
     package var activated = Timestamp.never
     /// Whether container sync needs its deleted rows.
@@ -58,6 +66,9 @@ package struct ShardState: Equatable, Sendable {
     package var accepted: Proposal?
     package var decided: ShardLayout?
 
+    /// The first byte has `stage` in bits 0 and 1, `upperStage` in bits 2 and 3, and this flag.
+    private static let stripedFlag: UInt8 = 16
+
     package init(table: UInt64, stage: Stage = .open) {
         self.table = table
         self.stage = stage
@@ -68,9 +79,23 @@ package struct ShardState: Equatable, Sendable {
     /// Whether it is a shard that has all rows of its range.
     package var isActive: Bool { isShard && stage == .open && activated != .never }
 
+    /// Whether workers do the work of its range on its devices. Exactly one table of each range leads it.
+    package var leadsRange: Bool { isActive && stripe == 0 }
+
+    /// Whether a shard's head is only what a fence has left after its loss: only activated shards are fenced.
+    package var isLost: Bool { activated == .never && stage != .retired && max(stage, upperStage) != .open }
+
+    /// The latest stage of any name before `end`. An empty one is open.
+    package func stage(before end: [UInt8]) -> Stage {
+        end.isEmpty || range.end.lexicographicallyPrecedes(end) ? max(stage, upperStage) : stage
+    }
+
     package mutating func merge(_ other: ShardState) {
-        if other.stage.rawValue > stage.rawValue { stage = other.stage }
-        if range == KeyRange() { range = other.range }
+        stage = max(stage, other.stage)
+        upperStage = max(upperStage, other.upperStage)
+        range = range.intersection(other.range)
+        stripe = max(stripe, other.stripe)
+        stripeCount = max(stripeCount, other.stripeCount)
         activated = [activated, other.activated].filter { $0 != .never }.min() ?? .never
         isSynced = isSynced || other.isSynced
         totals = [totals, other.totals].compactMap { $0 }.max {
@@ -86,19 +111,36 @@ package struct ShardState: Equatable, Sendable {
         }
     }
 
-    /// The stage of the table with an encoded head, without decoding that.
-    package static func stage(of head: ByteBuffer?) -> Stage {
-        guard let (version, stage) = head?.peekMultipleIntegers(as: (UInt8, UInt8).self),
+    /// The stage of the names in the range of the table with an encoded head, without decoding that.
+    package static func stage(of head: ByteBuffer?) -> Stage { stages(of: head).own }
+
+    /// The latest stage of any name before `end`. An empty one is open.
+    package static func stage(of head: ByteBuffer?, before end: [UInt8]) -> Stage {
+        let (own, upper) = stages(of: head)
+        guard upper > own, let head else { return own }
+        var reader = WireReader(head)
+        _ = try? reader.integer(UInt8.self)
+        return (try? ShardState(from: &reader))?.stage(before: end) ?? upper
+    }
+
+    /// The latest stage of any name that a query's markers admit.
+    package static func stage(of head: ByteBuffer?, for query: ListTable) -> Stage {
+        stage(of: head, before: query.reverse ? query.marker : query.endMarker)
+    }
+
+    private static func stages(of head: ByteBuffer?) -> (own: Stage, upper: Stage) {
+        guard let (version, bits) = head?.peekMultipleIntegers(as: (UInt8, UInt8).self),
             version == TableHead.shardedVersion
-        else { return .open }
-        return Stage(rawValue: stage) ?? .retired
+        else { return (.open, .open) }
+        return (Stage(rawValue: bits & 3) ?? .retired, Stage(rawValue: bits >> 2 & 3) ?? .retired)
     }
 
     /// Whether an encoded head has a state at all.
     package static func isIn(_ head: ByteBuffer?) -> Bool { head?.peekInteger() == TableHead.shardedVersion }
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeMultipleIntegers(stage.rawValue, table)
+        let bits: UInt8 = stage.rawValue | upperStage.rawValue << 2 | (stripeCount > 1 ? Self.stripedFlag : 0)
+        buffer.writeMultipleIntegers(bits, table)
         buffer.writeShortBytes(range.after)
         buffer.writeShortBytes(range.through)
         buffer.writeMultipleIntegers(activated.rawValue, layoutVersion, promised.rawValue)
@@ -112,11 +154,16 @@ package struct ShardState: Equatable, Sendable {
             accepted.layout.encode(into: &buffer)
         }
         decided?.encode(into: &buffer)
+        if stripeCount > 1 { buffer.writeMultipleIntegers(stripe, stripeCount) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        guard let stage = Stage(rawValue: try reader.integer()) else { throw .malformed("stage of a table") }
+        let bits = try reader.integer(UInt8.self)
+        guard bits < Self.stripedFlag * 2, let stage = Stage(rawValue: bits & 3),
+            let upper = Stage(rawValue: bits >> 2 & 3)
+        else { throw .malformed("stage of a table") }
         self.init(table: try reader.integer(), stage: stage)
+        upperStage = upper
         range = KeyRange(after: try reader.shortBytes(), through: try reader.shortBytes())
         activated = try reader.timestamp()
         layoutVersion = try reader.integer()
@@ -135,6 +182,13 @@ package struct ShardState: Equatable, Sendable {
         }
         if hasAccepted { accepted = Proposal(ballot: try reader.timestamp(), layout: try ShardLayout(from: &reader)) }
         if hasDecided { decided = try ShardLayout(from: &reader) }
+        if bits & Self.stripedFlag != 0 {
+            stripe = try reader.integer()
+            stripeCount = try reader.integer()
+        }
+        guard stripe < stripeCount, upperStage == .open || !range.through.isEmpty else {
+            throw .malformed("range of a shard")
+        }
     }
 }
 

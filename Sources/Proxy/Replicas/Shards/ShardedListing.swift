@@ -135,16 +135,6 @@ final class ShardedListing {
     }
 }
 
-extension KeyRange {
-    var isEmpty: Bool { !through.isEmpty && !after.lexicographicallyPrecedes(through) }
-
-    func intersection(_ other: KeyRange) -> KeyRange {
-        KeyRange(
-            after: after.lexicographicallyPrecedes(other.after) ? other.after : after,
-            through: [through, other.through].filter { !$0.isEmpty }.min { $0.lexicographicallyPrecedes($1) } ?? [])
-    }
-}
-
 extension ListTable {
     /// A range that has all names which the query can return.
     fileprivate var names: KeyRange {
