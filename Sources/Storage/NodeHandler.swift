@@ -36,6 +36,7 @@ package final class NodeHandler: StorageHandler {
     /// Of the rings by which rows are forwarded. No further step may come while they are older.
     private let sharderVersion: @Sendable () -> UInt64
     private let clock: WallClock
+    private let processor: ProcessorShare?
     private let objects: ObjectServer
     private let containers: ContainerServer
     private let process: ProcessRequests
@@ -43,10 +44,11 @@ package final class NodeHandler: StorageHandler {
 
     init(
         objects: ObjectServer, containers: ContainerServer, process: @escaping ProcessRequests,
-        logs: [UInt16: DeviceLog], names: [UInt16: String], clock: WallClock,
+        logs: [UInt16: DeviceLog], names: [UInt16: String], clock: WallClock, processor: ProcessorShare?,
         ringsVersion: @escaping @Sendable () -> UInt64, sharderVersion: @escaping @Sendable () -> UInt64
     ) {
         self.clock = clock
+        self.processor = processor
         self.ringsVersion = ringsVersion
         self.sharderVersion = sharderVersion
         self.objects = objects
@@ -68,6 +70,7 @@ package final class NodeHandler: StorageHandler {
     }
 
     package func handle(_ request: StorageRequest, call: ServerCall) {
+        processor?.note(request, on: call.eventLoop)
         switch request {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange, .linkObject,

@@ -61,8 +61,6 @@ package final class StorageServices: Sendable {
     private let sharder: ShardWorker
     private let containers: ContainerServer
     package let bucketReplication: ReplicationWorker
-    /// Counts those of clients since the start.
-    package let smallRequests: @Sendable () -> Int
     /// Whether the rings have given a device something since its last run, or it has lost records.
     private let startsBehind: Bool
     private let eventLoop: any EventLoop
@@ -71,8 +69,10 @@ package final class StorageServices: Sendable {
     package struct Surroundings: Sendable {
         package var nodes: any NodeDirectory
         package var group: any EventLoopGroup
-        /// For the replicators, the updater and the expirer, whose long turns would delay clients' requests.
-        package var repairs: (any EventLoopGroup)?
+        /// For all workers, whose long turns would delay clients' requests. `nil`: they run on `group`.
+        package var background: (any EventLoopGroup)?
+        /// The budget of background work, which is told of clients' requests.
+        package var processor: ProcessorShare?
         package var workers: WorkerPool
         package var clock: WallClock
         /// Tells the timestamps of this node from those that others make at the same moment.
@@ -90,8 +90,8 @@ package final class StorageServices: Sendable {
         package var listeners: EventHub?
 
         package init(
-            nodes: any NodeDirectory, group: any EventLoopGroup, repairs: (any EventLoopGroup)? = nil,
-            workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
+            nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,
+            processor: ProcessorShare? = nil, workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
             listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
@@ -103,7 +103,8 @@ package final class StorageServices: Sendable {
             self.limits = limits
             self.nodes = nodes
             self.group = group
-            self.repairs = repairs
+            self.background = background
+            self.processor = processor
             self.workers = workers
             self.clock = clock
             self.tieBreak = tieBreak
@@ -126,7 +127,9 @@ package final class StorageServices: Sendable {
         startsBehind = logs.values.contains { $0.isUncertain }
         eventLoop = surroundings.group.next()
         let (nodes, group, logger) = (surroundings.nodes, surroundings.group, surroundings.logger)
-        let (clock, repairs) = (surroundings.clock, surroundings.repairs ?? group)
+        let clock = surroundings.clock
+        var background = surroundings
+        background.group = surroundings.background ?? group
         let sinks = EventLoopSinks()
         let containers = ContainerServer(devices: logs, sinks: sinks, logger: logger)
         var pauses = BulkPauses.Limits()
@@ -134,7 +137,6 @@ package final class StorageServices: Sendable {
             (pauses.busyBytes, pauses.smallReadBytes, pauses.shortUploadBytes) = (bytes, bytes, 3 * bytes)
         }
         let shares = FairShares(clock: clock, limits: pauses)
-        smallRequests = { shares.smallRequests }
         let objects = ObjectServer(
             devices: logs, nodes: nodes, sinks: sinks,
             rowsBeside: RowsBeside(
@@ -142,14 +144,15 @@ package final class StorageServices: Sendable {
             shares: shares, logger: logger)
         handler = NodeHandler(
             objects: objects, containers: containers, process: process, logs: logs, names: names, clock: clock,
+            processor: surroundings.processor,
             ringsVersion: { rings.now.version }, sharderVersion: { sharderRings.now.version })
         watcher = DeviceWatcher(handler, logger: logger)
         updater = Updater(
-            server: objects, eventLoop: repairs.next(), logger: logger,
+            server: objects, eventLoop: background.group.next(), logger: logger,
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
         replicator = ObjectReplicator(
-            server: objects, eventLoop: repairs.next(), logger: logger, interval: times.interval,
+            server: objects, eventLoop: background.group.next(), logger: logger, interval: times.interval,
             reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
@@ -159,7 +162,7 @@ package final class StorageServices: Sendable {
             }
         ) { rings.now.ringsBySpace }
         tableReplicator = TableReplicator(
-            server: containers, nodes: nodes, eventLoop: repairs.next(), logger: logger, interval: times.interval,
+            server: containers, nodes: nodes, eventLoop: background.group.next(), logger: logger, interval: times.interval,
             reclaimAfter: times.reclaimAfter,
             updates: TableReplicator.Updates(
                 devices: {
@@ -182,28 +185,32 @@ package final class StorageServices: Sendable {
             on: eventLoop, interval: times.interval,
             isSettled: { [handler] in handler.isSettled },
             passes: [{ [replicator] in replicator.runPass() }, { [tableReplicator] in tableReplicator.runPass() }])
-        notifications = Self.notifications(of: containers, rings, times, surroundings)
+        notifications = Self.notifications(of: containers, rings, times, background)
         expirer = Expirer(
-            server: objects, eventLoop: repairs.next(), logger: logger, interval: times.interval,
+            server: objects, eventLoop: background.group.next(), logger: logger, interval: times.interval,
             now: { clock.earliestSeconds }, rings: { rings.now.objectRings },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) },
             announce: { [notifications] in notifications.announceExpiry(of: $0, written: $1) })
-        reaper = Self.reaper(of: containers, rings, times, surroundings)
-        sync = Self.sync(of: containers, rings, times, surroundings)
-        sweeper = Self.sweeper(of: containers, rings, times, surroundings)
-        lifecycle = Self.lifecycle(of: containers, rings, times, surroundings)
-        inventory = Self.inventory(of: containers, rings, times, surroundings)
-        bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
-        sharder = Self.sharder(of: containers, sharderRings, times, surroundings)
-        rules = Self.rules(of: containers, rings, times, surroundings)
-        upgrades = Self.upgrades(of: containers, rings, times, surroundings) { [subjects, clock = surroundings.clock] in
+        reaper = Self.reaper(of: containers, rings, times, background)
+        sync = Self.sync(of: containers, rings, times, background)
+        sweeper = Self.sweeper(of: containers, rings, times, background)
+        lifecycle = Self.lifecycle(of: containers, rings, times, background)
+        inventory = Self.inventory(of: containers, rings, times, background)
+        bucketReplication = Self.bucketReplication(of: containers, rings, times, background)
+        sharder = Self.sharder(of: containers, sharderRings, times, background)
+        rules = Self.rules(of: containers, rings, times, background)
+        upgrades = Self.upgrades(of: containers, rings, times, background) { [subjects, clock = surroundings.clock] in
             subjects.value.withLock { $0 }?.hasMinIORoot(now: UInt64(clamping: clock.seconds)) ?? false
         }
         self.containers = containers
-        containers.use { [sharder] in sharder.forward($0) }
+        let forwarder = RowForwarder(
+            eventLoop: group.next(), workers: surroundings.workers, limits: surroundings.limits,
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock)
+        ) { sharderRings.now.cluster(nodes) }
+        containers.use { forwarder.forward($0) }
         reporter = AccountReporter(
-            server: containers, nodes: nodes, eventLoop: group.next(), logger: logger,
+            server: containers, nodes: nodes, eventLoop: background.group.next(), logger: logger,
             replicas: { rings.now.container.devices(of: $0.hash) },
             accountTarget: { rings.now.accountTarget(of: $0, table: $1) })
         handler.replicators.withLock { [replicator, tableReplicator] in

@@ -14,10 +14,10 @@ package struct ProcessUsage: Equatable, Sendable {
     package var cpuNanoseconds: UInt64 = 0
 
     /// Looks at `/proc`; a figure that cannot be read is 0.
-    package static func sample(directory: String = "/proc/self") -> ProcessUsage {
+    package static func sample(directory: String = "/proc/self", countsDescriptors: Bool = true) -> ProcessUsage {
         let status = (try? AtomicFile.read("\(directory)/status", limit: 64 << 10)) ?? nil
         var usage = ProcessUsage(status: status ?? [])
-        usage.openDescriptors = countEntries("\(directory)/fd")
+        if countsDescriptors { usage.openDescriptors = countEntries("\(directory)/fd") }
         let cpu = clockTime(CLOCK_PROCESS_CPUTIME_ID)
         usage.cpuNanoseconds = UInt64(cpu.tv_sec) * 1_000_000_000 + UInt64(cpu.tv_nsec)
         return usage

@@ -75,6 +75,11 @@ void kernel_keep_memory(int largest_pooled, int kept_free, int arenas) {
 
 void kernel_give_back_memory(void) { malloc_trim(0); }
 
+size_t kernel_allocated_bytes(void) {
+    struct mallinfo2 info = mallinfo2();
+    return info.uordblks + info.hblkhd;
+}
+
 void kernel_access_files_as(unsigned int user, unsigned int group) {
     setfsgid(group);
     setfsuid(user);

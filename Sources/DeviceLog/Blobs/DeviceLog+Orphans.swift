@@ -8,6 +8,7 @@ extension DeviceLog {
         do throws(DeviceLogError) {
             var count = 0
             for folder in try blobs.folders() where !state.withLock({ $0.isClosed }) {
+                gauge.pace()
                 var orphans: [UInt64] = []
                 for id in try blobs.ids(in: folder) where blobs.isFromEarlierRun(id) {
                     if try !catalog.hasBlob(id) { orphans.append(id) }

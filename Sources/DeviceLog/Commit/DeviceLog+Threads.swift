@@ -1,4 +1,3 @@
-internal import CKernel
 internal import Glibc
 internal import Logging
 internal import Synchronization
@@ -32,10 +31,12 @@ extension DeviceLog {
     private func runCommits() {
         let headroom = gauge.headroom
         var lastWarning: UInt64 = 0
+        var pace = GatherPace(configuration)
+        var delays = configuration.processor.map { CommitWatch($0, queue, scheduler) }
         while queue.wait() {
-            joinClients()
-            gather()
+            gather(&pace)
             while commitOnce() {
+                delays?.noteCommit()
                 if state.withLock({ $0.flushWanted }) { beginFlush() }
                 // Clients can fill the headroom of a small device between two rounds of maintenance.
                 if stream.room <= headroom, case let now = Monotonic.nanoseconds(), now - lastWarning > Self.warningPeriod {
@@ -43,30 +44,20 @@ extension DeviceLog {
                     compaction.raise()
                 }
                 waitForIndex()
-                joinClients()
-                gather()
+                gather(&pace)
             }
         }
     }
 
     /// What compaction copies and replicators bring is written and synced together with what clients write, if any do: a sync of its own would be one that
-    /// they wait for.
-    private func joinClients() {
+    /// they wait for. Then clients' writes get the time that `GatherPace` gives them.
+    private func gather(_ pace: inout GatherPace) {
         let since = Monotonic.nanoseconds() - stream.lastClientBatch.load(ordering: .relaxed)
-        guard since < UInt64(Self.companyMilliseconds) * 1_000_000, !stream.hasMore else { return }
-        queue.waitForCompany(milliseconds: Self.companyMilliseconds)
-    }
-
-    /// Under load lets more writes come before the next sync: a sync costs the processor and the disk as much for one record as for a
-    /// hundred, and wakes as many threads. Who writes alone never waits: the last batch tells.
-    private func gather() {
-        let last = stream.lastBatchRecords
-        guard last >= configuration.gatherAbove, queue.count < last * 4, configuration.gatherMicroseconds > 0 else {
-            return
+        if since < UInt64(Self.companyMilliseconds) * 1_000_000, !stream.hasMore {
+            queue.waitForCompany(milliseconds: Self.companyMilliseconds)
         }
-        // Writes have also gathered during the last sync, so a slow disk needs no pause.
-        let rest = configuration.gatherMicroseconds - Int(stream.lastSyncNanoseconds / 1000)
-        if rest > 0 { Pause.microseconds(rest) }
+        let pause = pace.pause(lastBatch: stream.lastBatchRecords, lastSync: stream.lastSyncNanoseconds, queued: queue.count)
+        if pause > 0 { Pause.microseconds(pause) }
     }
 
     /// Keeps memory bounded when the index is slower than the log.
@@ -79,7 +70,6 @@ extension DeviceLog {
     }
 
     private func runMaintenance() {
-        var wantsTrim = false
         var load = LoadWatch(head: stream.writer.headForOthers, now: Monotonic.nanoseconds())
         var pace = MergePace()
         var isMerging = false
@@ -87,7 +77,9 @@ extension DeviceLog {
         while !state.withLock({ $0.isClosed }) {
             let now = Monotonic.nanoseconds()
             let rest = removal.isUnderWay ? removal.rest(now: now) : Self.maintenancePeriod
-            waitForMaintenance(milliseconds: isMerging ? pace.rest(now: now) : rest)
+            // A longer rest would also hold up the removal of blobs, which frees space.
+            let processor = removal.isUnderWay ? nil : configuration.processor
+            waitForMaintenance(milliseconds: isMerging ? pace.rest(now: now, charging: processor) : rest)
             let hasLooked = load.note(head: stream.writer.headForOthers, now: Monotonic.nanoseconds())
             // Under load the zeros would be a second copy of all that is written: there, batches are large and a sync that has
             // new blocks to record is shared by many. When little is written, each write waits for a sync of its own.
@@ -96,12 +88,10 @@ extension DeviceLog {
                 confirmLastBatch()
                 measure(withSegments: hasFewSegments)
                 blobs.recentlyRead.age()
+                if isBehind { configuration.processor?.noteDeviceOutOfSync() }
             }
             watch.closeFiles()
-            if load.isIdle, catalog.waiting > 0 {
-                try? flushIndex()
-                wantsTrim = true
-            }
+            if load.isIdle, catalog.waiting > 0 { try? flushIndex() }
             let room = space.room()
             packer.hasRoom.store(room > 0, ordering: .relaxed)
             if !gauge.canAffordSpare(room: room) { removeSpares() }
@@ -113,11 +103,6 @@ extension DeviceLog {
             let isFlushed = (try? finishFlush()) != nil
             // One piece: a flush that waits goes first, and merges go on where they were.
             isMerging = isFlushed && tidyIndex { true }
-            if wantsTrim, load.isIdle, catalog.waiting == 0, !isMerging {
-                // What the load needed goes back to the system once it is over.
-                kernel_give_back_memory()
-                wantsTrim = false
-            }
         }
     }
 

@@ -18,8 +18,14 @@ struct MergePace {
     }
 
     /// Milliseconds until the next piece. One flush may follow another at once, for a reason of its own: from then on the time since counts.
-    func rest(now: UInt64) -> Int {
-        let time = max(interval, now - (lastFlush ?? now))
-        return Int(min(UInt64(Self.longestRest), time / Self.piecesPerFlush / 1_000_000))
+    func rest(now: UInt64) -> Int { Int(min(UInt64(Self.longestRest), slack(now: now) / 1_000_000)) }
+
+    /// The same after a piece, which is charged to the budget. That may prolong the rest while twice the needed pieces fit between two flushes.
+    func rest(now: UInt64, charging processor: ProcessorShare?) -> Int {
+        let owed = processor.map { $0.charge(maximumRest: min(slack(now: now) / 2, $0.limits.maximumRest)) } ?? 0
+        return max(rest(now: now), Int(owed / 1_000_000))
     }
+
+    /// The nanoseconds that one piece has.
+    private func slack(now: UInt64) -> UInt64 { max(interval, now - (lastFlush ?? now)) / Self.piecesPerFlush }
 }

@@ -37,6 +37,9 @@ final class RecentLog: Sendable {
         state.withLock { $0.blocks.forEach { $0.memory?.deallocate() } }
     }
 
+    /// The bytes that it has allocated.
+    var size: Int { state.withLock { $0.blocks.reduce(0) { $0 + ($1.memory?.count ?? 0) } } }
+
     /// Where to lay out the batch that begins at `offset` of a segment: behind the last one, from the page on in which that ended if this one
     /// goes on there, or in the other block. Nil when a block has no room for `length` bytes.
     func room(segment: UInt32, offset: UInt32, length: Int) -> UnsafeMutableRawBufferPointer? {

@@ -66,6 +66,9 @@ final class WriteQueue: Sendable {
         var bytes = 0
         /// Of `operations`, those that are not patient.
         var urgent = 0
+        /// When the first urgent write arrived, among `operations` and among those last taken.
+        var urgentSince: UInt64?
+        var takenSince: UInt64?
         var isClosed = false
         var isIdle = false
         var refusesWrites = false
@@ -96,7 +99,10 @@ final class WriteQueue: Sendable {
 
         private mutating func enqueue(_ queued: QueuedOperation) {
             bytes += queued.size
-            if !queued.isPatient { urgent += 1 }
+            if !queued.isPatient {
+                urgent += 1
+                if urgentSince == nil, case .write = queued.operation { urgentSince = Monotonic.nanoseconds() }
+            }
             operations.append(queued)
         }
 
@@ -182,8 +188,12 @@ final class WriteQueue: Sendable {
             (state.taken, state.areRowsAnswered) = (spare.isEmpty ? [] : spare[...], false)
             state.bytes = 0
             state.urgent = 0
+            state.takenSince = state.urgentSince.take()
         }
     }
+
+    /// When the first write that a client waits for arrived, of those last taken. It is returned only once.
+    func takeArrival() -> UInt64? { state.withLock { $0.takenSince.take() } }
 
     /// The stream is about to answer what it has taken, up to `end`. Returns whether its rows have been answered.
     func finish(upTo end: Int) -> Bool {
@@ -207,6 +217,7 @@ final class WriteQueue: Sendable {
             let dropped = state.operations.filter(\.isRefusable) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
             state.operations.removeAll(where: \.isRefusable)
             (state.bytes, state.urgent) = (0, state.operations.count { !$0.isPatient })
+            state.urgentSince = nil
             state.areRowsAnswered = true
             return dropped
         }

@@ -117,7 +117,7 @@ extension DeviceLog {
             if group.count >= stride.records || bytes >= stride.bytes || isEnd {
                 scheduler.leave(.compaction)
                 let goesOn = configuration.compactionSteering?.advance(Int64(bytes), urgency) ?? true
-                if urgency == .shortOfSpace { scheduler.begin(.compaction) } else { scheduler.enter(.compaction) }
+                scheduler.enter(.compaction, isUrgent: urgency == .shortOfSpace)
                 guard goesOn else { throw DeviceLogError.closed }
                 // Where the index is damaged, the commit stream meets that too, and the segment is set aside.
                 let counting = group.filter { (try? mayCount($0)) ?? true }

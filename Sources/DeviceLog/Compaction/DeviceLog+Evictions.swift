@@ -19,9 +19,11 @@ extension DeviceLog {
         while let first = start {
             var found: [(key: ObjectKey, timestamp: UInt64)] = []
             start = nil
+            gauge.pace()
+            let end = walk.entries + Self.page
             // In pages, since nothing may be written while the index is read.
             try catalog.index.scanObjects(from: first) { key, entry in
-                guard found.count < Self.page else {
+                guard walk.entries < end else {
                     start = key
                     return false
                 }
@@ -46,6 +48,7 @@ extension DeviceLog {
             var found: [(key: RowKey, timestamp: UInt64)] = []
             let first = start
             start = nil
+            gauge.pace()
             try catalog.index.scanEvictedRows(from: first) { key, row in
                 guard found.count < Self.page else {
                     start = key
@@ -82,7 +85,7 @@ struct EvictionWalk {
     /// The oldest segment of the log.
     let oldest: UInt32
     private let backlog: Int
-    private var entries = 0
+    private(set) var entries = 0
     private var forgettable = 0
     /// Evictions that older segments hold back, and the segment before which all would have to go.
     private var waiting = EvictionTally()

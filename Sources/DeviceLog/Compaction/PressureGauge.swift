@@ -71,6 +71,11 @@ struct PressureGauge {
         return garbage.bytes > Self.garbageWhenBehind * garbage.live ? .behind : nil
     }
 
+    /// Lets other work of the compaction thread give way to clients, unless compaction is needed for space. Blocks.
+    func pace() {
+        if configuration.processor != nil { stream.scheduler.pace(isUrgent: pressure > .none) }
+    }
+
     /// Never with the manual driver, whose results must not depend on a clock.
     private func isAgo(_ time: borrowing Atomic<UInt64>, atLeast nanoseconds: UInt64) -> Bool {
         let then = time.load(ordering: .relaxed)

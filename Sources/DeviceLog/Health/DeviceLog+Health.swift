@@ -2,6 +2,11 @@ internal import Synchronization
 
 /// Whether the disk works. Nothing here waits for it, except the probe on the device's own threads.
 extension DeviceLog {
+    /// The bytes of memory in its caches, by their names in the metrics.
+    package var cachedBytes: [String: Int] {
+        ["index_blocks": indexHome.blockCache.inUse, "recent_log": reader.recent.size]
+    }
+
     /// Samples between two probes of a healthy disk, which only read. A sick one is probed every second, with a write.
     private static let probeInterval = 5 * DeviceHealth.samplesPerSecond
 

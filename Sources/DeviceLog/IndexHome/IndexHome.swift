@@ -10,6 +10,7 @@ package final class IndexHome: Sendable {
     private let device: DeviceDirectory
     private let configuration: Configuration
     private let logger: Logger
+    let blockCache: BlockMemory
     /// Nil while the index is in the device's directory.
     private let inUse = Mutex<ExternalIndex?>(nil)
 
@@ -17,6 +18,7 @@ package final class IndexHome: Sendable {
         self.device = device
         self.configuration = configuration
         self.logger = logger
+        blockCache = BlockMemory(limit: configuration.indexMemory)
     }
 
     /// Whether the index is on the device although it was asked to be elsewhere, or is about to return there.
@@ -120,7 +122,7 @@ package final class IndexHome: Sendable {
             try RunIndex(
                 directory: folder.path, fileSystem: folder.fileSystem,
                 policy: MergePolicy(smallest: configuration.indexRunSize), reserve: configuration.reserve,
-                memory: BlockMemory(limit: configuration.indexMemory))
+                memory: blockCache)
         }
         do {
             return try open()

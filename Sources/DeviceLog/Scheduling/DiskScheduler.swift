@@ -42,18 +42,23 @@ package final class DiskScheduler: Sendable {
     /// Runs an operation when its turn has come. Blocks.
     package func perform<Value, Failure>(_ work: DiskWork, _ body: () throws(Failure) -> Value) throws(Failure) -> Value
     {
-        func run() throws(Failure) -> Value {
-            enter(work)
-            defer { leave(work) }
-            return try body()
-        }
-        guard work == .repair, let processor else { return try run() }
-        return try processor.perform(run)
+        enter(work)
+        defer { leave(work) }
+        return try body()
     }
 
-    /// Waits for a turn, which lasts until `leave`.
+    /// Lets background work give way to clients between two steps; see `ProcessorShare`. Blocks.
+    ///
+    /// - Parameter isUrgent: clients depend on the work, so it is only counted.
+    func pace(isUrgent: Bool = false) {
+        guard isTimed, let processor else { return }
+        if isUrgent || state.withLock({ $0.isClosed }) { processor.charge(maximumRest: 0) } else { processor.pace() }
+    }
+
+    /// Waits for a turn, which lasts until `leave`. Background work also waits for its share of the processor.
     package func enter(_ work: DiskWork) {
         guard isTimed else { return }
+        if work != .request, work != .transfer { pace() }
         // Others of its kind may keep the account in debt.
         let deadline = Monotonic.nanoseconds() + max(UInt64(work.maximumWait), Self.crowdedDelay * 10)
         var wasCrowded = false
@@ -74,6 +79,13 @@ package final class DiskScheduler: Sendable {
             guard let delay else { return }
             changed.wait(after: seen, nanoseconds: delay)
         }
+    }
+
+    /// As `enter`. Urgent background work is counted, but waits for nothing.
+    func enter(_ work: DiskWork, isUrgent: Bool) {
+        guard isUrgent else { return enter(work) }
+        pace(isUrgent: true)
+        begin(work)
     }
 
     /// As `enter`, for an operation that must not wait.

@@ -1,80 +1,203 @@
+package import Daemon
+internal import CKernel
 internal import Glibc
+package import NIOCore
 internal import Synchronization
 
-/// Limits the processor time of repairs on all devices of a node, while it has many requests of clients.
+/// The one budget of processor time for all background work of a node. `ShareSteering` decides its size.
 ///
 /// A disk's scheduler cannot do that: work on cached data leaves the disk idle, and each device has threads of its own.
+/// Whole threads are charged, so background work runs only on threads that serve no clients. See decision 17.
 package final class ProcessorShare: Sendable {
-    private struct State {
-        var turns: RepairTurns
-        var requests: @Sendable () -> Int = { 0 }
+    /// Times are nanoseconds.
+    package struct Limits: Sendable {
+        /// The share changes once in this time.
+        var period: UInt64 = 100_000_000
+        /// With fewer small requests of clients, there is no limit.
+        var busyRequestsPerSecond = 200.0
+        /// The part of all cores that background work always gets, and the same while a device is out of sync.
+        var floor = 1.0 / 64
+        var floorOutOfSync = 1.0 / 8
+        /// It also gets this part of what the clients' event loops use, because their writes make work for it.
+        var floorOfClientTime = 1.0 / 3
+        /// The time between two samples of an event loop's delay, and the delay that counts as late.
+        var probeInterval: UInt64 = 4_000_000
+        var lateDelay: UInt64 = 1_000_000
+        /// The processor time that a thread uses between two rests, at least.
+        var quantum: UInt64 = 400_000
+        /// The longest rest of a thread, and of an event loop, which has timers and several workers.
+        var maximumRest: UInt64 = 1_000_000_000
+        var maximumLoopRest: UInt64 = 25_000_000
+        /// For so long after a client has begun to wait for a repair, event loops do not rest.
+        var awaitedRepairTime: UInt64 = 50_000_000
+
+        package init() {}
     }
 
+    private struct State {
+        var steering: ShareSteering
+        var awaitedUntil: UInt64 = 0
+        var usedTime: UInt64 = 0
+        var restTime: UInt64 = 0
+    }
+
+    /// What one thread has seen of clients since its last report.
+    private struct Probe {
+        var servesClients = false
+        var isPending = false
+        var requests = 0
+        var lastSample: (time: UInt64, threadTime: UInt64) = (0, 0)
+    }
+
+    /// Holds the processor time up to which a thread has been charged.
+    private static let chargedKey = {
+        var key = pthread_key_t()
+        pthread_key_create(&key, nil)
+        return key
+    }()
+
+    let limits: Limits
+    private let clock: MonotonicClock
     private let state: Mutex<State>
+    private let probes = PerLoop { Probe() }
+    /// A copy of `ShareSteering.isWatching`, for every request to read.
+    private let watches = Atomic(false)
+    private let awaited = Wakeup()
 
-    package init(cores: Int) { state = Mutex(State(turns: RepairTurns(cores: cores))) }
+    package init(cores: Int, limits: Limits = Limits(), clock: MonotonicClock = .system) {
+        self.limits = limits
+        self.clock = clock
+        state = Mutex(State(steering: ShareSteering(cores: cores, limits: limits)))
+    }
 
-    /// - Parameter requests: returns the number of clients' requests so far.
-    package func watch(_ requests: @escaping @Sendable () -> Int) { state.withLock { $0.requests = requests } }
-
-    /// Runs a step of a repair when its turn has come. Blocks for at most a second.
-    func perform<Value, Failure>(_ body: () throws(Failure) -> Value) throws(Failure) -> Value {
-        let now = Monotonic.nanoseconds()
-        let turn = state.withLock { $0.turns.take(requests: $0.requests(), now: now) }
-        guard let turn else { return try body() }
-        if turn.delay > 0 { usleep(UInt32(turn.delay / 1000)) }
-        let before = Self.threadTime()
-        defer {
-            let used = Self.threadTime() - before
-            state.withLock { $0.turns.settle(turn, used: used) }
+    package func register(on registry: MetricsRegistry) throws(MetricsError) {
+        try registry.gauge("ringfort_background_limit_cores", "Cores that background work may use") { [self] in
+            state.withLock { $0.steering.limit }
         }
-        return try body()
+        try registry.counter("ringfort_background_cpu_seconds_total", "Processor time of background work") { [self] in
+            Double(state.withLock { $0.usedTime }) / 1e9
+        }
+        try registry.counter(
+            "ringfort_background_rest_seconds_total", "Time for which background threads have given way to clients"
+        ) { [self] in Double(state.withLock { $0.restTime }) / 1e9 }
+    }
+
+    // MARK: Clients
+
+    /// Whether background work is running.
+    var isWatching: Bool { watches.load(ordering: .relaxed) }
+
+    /// Declares that the calling thread is an event loop for clients. It must have claimed a `LoopSlot`.
+    package func watchThisLoop() { probes.withValue { $0.servesClients = true } }
+
+    /// Counts a small request on the event loop that handles it, unless that is a background loop.
+    ///
+    /// It also samples the loop's queueing delay: a timer waits for a core and for earlier work just as a request does.
+    package func noteRequest(on eventLoop: any EventLoop) {
+        guard isWatching else { return }
+        let startsProbe = probes.withValue { probe in
+            guard probe.servesClients else { return false }
+            probe.requests += 1
+            defer { probe.isPending = true }
+            return !probe.isPending
+        }
+        guard startsProbe else { return }
+        let due = eventLoop.now + .nanoseconds(Int64(limits.probeInterval))
+        eventLoop.scheduleTask(deadline: due) { [self] in sampleLoop(delay: eventLoop.now - due) }
+    }
+
+    private func sampleLoop(delay: TimeAmount) {
+        let (now, threadTime) = (clock.nanoseconds, Self.threadTime())
+        var report = probes.withValue { probe in
+            var report = ShareSteering.Report(requests: probe.requests)
+            if now - probe.lastSample.time < limits.period {
+                report.loopTime = threadTime - min(threadTime, probe.lastSample.threadTime)
+            }
+            probe = Probe(servesClients: true, lastSample: (now, threadTime))
+            return report
+        }
+        report.loops.add(isLate: delay.nanoseconds > limits.lateDelay)
+        add(report)
+    }
+
+    func add(_ report: ShareSteering.Report) {
+        let now = clock.nanoseconds
+        steer { $0.steering.add(report, now: now) }
+    }
+
+    /// A client waits for a replica to fetch an object, which a background loop does.
+    package func noteAwaitedRepair() {
+        let end = clock.nanoseconds + limits.awaitedRepairTime
+        state.withLock { $0.awaitedUntil = end }
+        awaited.change()
+    }
+
+    /// Such a device serves clients only with the help of others, and its data has a copy too few.
+    func noteDeviceOutOfSync() {
+        let now = clock.nanoseconds
+        state.withLock { $0.steering.noteDeviceOutOfSync(now: now) }
+    }
+
+    // MARK: Background work
+
+    /// Charges the calling thread, and blocks until its next turn. Call it between two steps, without holding a lock.
+    func pace() {
+        let rest = charge(maximumRest: limits.maximumRest)
+        if rest > 0 { Pause.microseconds(Int(rest / 1000)) }
+    }
+
+    /// The same for a background event loop, between two of its ticks.
+    package func paceLoop() {
+        guard let time = takeThreadTime() else { return }
+        let seen = awaited.changes
+        let rest = loopRest(after: time)
+        if rest > 0 { awaited.wait(after: seen, nanoseconds: rest) }
+    }
+
+    /// The nanoseconds for which an event loop rests after it has used so many.
+    func loopRest(after time: UInt64) -> UInt64 {
+        let now = clock.nanoseconds
+        let isAwaited = state.withLock { now < $0.awaitedUntil || $0.steering.hasDeviceOutOfSync(now: now) }
+        return charge(time, maximumRest: isAwaited ? 0 : limits.maximumLoopRest)
+    }
+
+    /// Charges the calling thread, and returns the nanoseconds for which it should rest.
+    @discardableResult
+    func charge(maximumRest: UInt64) -> UInt64 { takeThreadTime().map { charge($0, maximumRest: maximumRest) } ?? 0 }
+
+    func charge(_ time: UInt64, maximumRest: UInt64) -> UInt64 {
+        let now = clock.nanoseconds
+        return steer { state in
+            let rest = state.steering.charge(time, maximumRest: maximumRest, now: now)
+            state.usedTime += time
+            state.restTime += rest
+            return rest
+        }
+    }
+
+    private func steer<Value: Sendable>(_ body: (inout State) -> Value) -> Value {
+        state.withLock { state in
+            let value = body(&state)
+            if isWatching != state.steering.isWatching { watches.store(state.steering.isWatching, ordering: .relaxed) }
+            return value
+        }
+    }
+
+    /// The calling thread's processor time that has not been charged; `nil` while that is less than a quantum.
+    private func takeThreadTime() -> UInt64? {
+        let charged = UInt64(UInt(bitPattern: pthread_getspecific(Self.chargedKey)))
+        let time = Self.threadTime()
+        guard charged == 0 || time >= charged + limits.quantum else { return nil }
+        pthread_setspecific(Self.chargedKey, UnsafeRawPointer(bitPattern: UInt(time)))
+        guard charged == 0 else { return time - charged }
+        // A new background thread. When it wakes up, it must not take a core from a client's loop.
+        kernel_wait_for_turn()
+        return nil
     }
 
     private static func threadTime() -> UInt64 {
         var time = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-    }
-}
-
-/// Spaces the steps of repairs by the processor time that they take. No I/O; all times are nanoseconds.
-///
-/// A step pays in advance what recent ones have cost. Otherwise all threads would begin at once, and then rest at once.
-struct RepairTurns {
-    struct Turn {
-        var delay: UInt64
-        fileprivate var paid: Double
-    }
-
-    /// Processor time that repairs get in each unit of time. The work that follows from it takes about as much again.
-    private let share: Double
-    private var cost = 1e6
-    private var next = 0.0
-    private var sample: (time: UInt64, requests: Int)?
-    private var isBusy = false
-
-    private static let busyRequestsPerSecond = 200.0
-    private static let period: UInt64 = 100_000_000
-
-    init(cores: Int) { share = Double(cores) / 8 }
-
-    /// `nil` while clients send few requests.
-    mutating func take(requests: Int, now: UInt64) -> Turn? {
-        let last = sample ?? (time: now, requests: requests)
-        sample = last
-        if now >= last.time + Self.period {
-            isBusy = Double(requests - last.requests) * 1e9 / Double(now - last.time) >= Self.busyRequestsPerSecond
-            sample = (now, requests)
-        }
-        guard isBusy else { return nil }
-        let start = min(max(next, Double(now)), Double(now) + DiskWork.repair.maximumWait)
-        next = start + cost / share
-        return Turn(delay: UInt64(start - Double(now)), paid: cost)
-    }
-
-    mutating func settle(_ turn: Turn, used: UInt64) {
-        next += (Double(used) - turn.paid) / share
-        cost += (Double(used) - cost) / 8
     }
 }

@@ -45,7 +45,6 @@ struct MemberRun {
             places.peerKey == nil ? [] : PeerLinkCheck(map: member.map, logger: process.logger).start()
         } stop: { for check in $0 { check.cancel() } }
         let health = try startHealthMonitor()
-        if cloudOptions != nil { try parts.start("idle trim", IdleTrim.start) { $0.cancel() } }
         let address = NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort)

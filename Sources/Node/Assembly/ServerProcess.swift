@@ -15,8 +15,9 @@ import Synchronization
 /// What every serving process has: event loops, workers, log, metrics, the lock on its directory, and an orderly end.
 package final class ServerProcess: Sendable {
     package let group: MultiThreadedEventLoopGroup
-    /// Event loops that no client's connection is on; see `StorageServices.Surroundings.repairs`.
-    let repairs: MultiThreadedEventLoopGroup
+    /// Event loops that no client's connection is on; see `StorageServices.Surroundings.background`.
+    let background: MultiThreadedEventLoopGroup
+    let processor = ProcessorShare(cores: System.coreCount)
     package let workers: WorkerPool
     package let registry = MetricsRegistry()
     /// Shared by all HTTP listeners.
@@ -27,6 +28,7 @@ package final class ServerProcess: Sendable {
     /// No other process has served from the directory since then.
     package let started: NIODeadline
     private let lock: DirectoryLock
+    private let trimming: RepeatedWork
 
     /// Threads for hashes and other work that takes the processor long. Each device has its own for its disk.
     ///
@@ -47,14 +49,16 @@ package final class ServerProcess: Sendable {
         try clock.register(on: registry)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
         for eventLoop in group.makeIterator() {
-            eventLoop.execute {
+            eventLoop.execute { [processor] in
                 EventLoopThread.mark()
                 LoopSlot.claim()
+                processor.watchThisLoop()
             }
         }
-        // Four workers use them. On a small machine they share one, which leaves the other cores to clients.
-        repairs = MultiThreadedEventLoopGroup(numberOfThreads: min(max(1, System.coreCount / 4), 4))
-        for eventLoop in repairs.makeIterator() { eventLoop.execute(EventLoopThread.mark) }
+        background = MultiThreadedEventLoopGroup(
+            numberOfThreads: min(max(2, System.coreCount / 4), 8), metricsDelegate: LoopPacer(processor: processor))
+        for eventLoop in background.makeIterator() { eventLoop.execute(EventLoopThread.mark) }
+        try processor.register(on: registry)
         CrashReport.crashIfAsked(on: group.next())
         try registry.counter("ringfort_event_loop_disk_calls_total", "Calls that could have blocked an event loop; a bug") {
             Double(EventLoopThread.blockingCalls)
@@ -65,6 +69,8 @@ package final class ServerProcess: Sendable {
         try workers.start()
         Self.tuneAllocator()
         try ProcessUsage.register(on: registry)
+        let heap = Heap()
+        try heap.register(on: registry)
         Self.raiseDescriptorLimit()
         try registry.gauge("process_max_fds", "Maximum number of open file descriptors.") {
             Double(sysconf(Int32(_SC_OPEN_MAX)))
@@ -74,6 +80,7 @@ package final class ServerProcess: Sendable {
             "ringfort_build_info", "Always 1; the labels name the running version",
             labels: [("version", program.version), ("build", program.build)]
         ) { 1 }
+        trimming = try heap.startTrimming()
     }
 
     /// Returns when SIGTERM or SIGINT asks to stop.
@@ -100,10 +107,11 @@ package final class ServerProcess: Sendable {
     }
 
     package func end() {
+        trimming.cancel()
         clock.stop()
         workers.close()
         // At the same time, since each hands calls to the other.
-        repairs.shutdownGracefully { _ in }
+        background.shutdownGracefully { _ in }
         try? group.syncShutdownGracefully()
         log.drain()
         // A thread that waits for a hung disk keeps the process, and so the lock, beyond its exit.
@@ -125,6 +133,13 @@ package final class ServerProcess: Sendable {
         limit.rlim_cur = limit.rlim_max
         setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
     }
+}
+
+/// Makes a background event loop rest between two ticks, for as long as the budget says.
+private struct LoopPacer: NIOEventLoopMetricsDelegate {
+    let processor: ProcessorShare
+
+    func processedTick(info: NIOEventLoopTickInfo) { processor.paceLoop() }
 }
 
 /// Set once, from the thread that waits for signals.

@@ -42,12 +42,11 @@ package final class StorageAssembly: Sendable {
         listeners: EventHub? = nil
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
-        let processor = ProcessorShare(cores: System.coreCount)
         let reclaimAfter = Duration.nanoseconds(replication.reclaimAfter.nanoseconds)
         self.devices = try DeviceSet(
             opener: DeviceOpener(
                 clusterID: clusterID, devices: devices.count, indexDirectory: indexDirectory,
-                reclaimAfter: reclaimAfter, processor: processor, logger: logger),
+                reclaimAfter: reclaimAfter, processor: process.processor, logger: logger),
             registry: registry, directory: directory, rings: rings, paths: paths,
             reclaimAfter: reclaimAfter, logger: logger)
         exchange = member.map { [set = self.devices] in StampExchange($0, devices: set, opening: devices) }
@@ -63,7 +62,8 @@ package final class StorageAssembly: Sendable {
         services = StorageServices(
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
-                nodes: nodes, group: process.group, repairs: process.repairs, workers: workers, clock: clock.forStore,
+                nodes: nodes, group: process.group, background: process.background, processor: process.processor,
+                workers: workers, clock: clock.forStore,
                 tieBreak: tieBreak, objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
                 listeners: listeners)
         ) { request, call in
@@ -79,7 +79,6 @@ package final class StorageAssembly: Sendable {
                 call.reply(.failed(StorageFailure(.refused, "this node uses ring files and has no cluster map")))
             }
         }
-        processor.watch(services.smallRequests)
         auditor = Auditor(
             devices: served, clock: clock.forStore, logger: logger,
             repair: { [services] device, policy, hash in
@@ -107,6 +106,9 @@ package final class StorageAssembly: Sendable {
         try registry.register(on: metrics)
         try services.bucketReplication.register(on: metrics)
         try registerAudit(on: metrics)
+        try metrics.gauges("ringfort_memory_cached_bytes", "Allocated bytes that caches hold", by: "cache") { [weak self] in
+            (self?.logs ?? [:]).values.reduce(into: [:]) { $0.merge($1.cachedBytes.mapValues(Double.init), uniquingKeysWith: +) }
+        }
     }
 
     /// Called when a device is served that was not, on a thread that may block.

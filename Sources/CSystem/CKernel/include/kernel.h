@@ -42,6 +42,9 @@ void kernel_keep_memory(int largest_pooled, int kept_free, int arenas);
 /// Returns free memory of all pools to the system (malloc_trim).
 void kernel_give_back_memory(void);
 
+/// The bytes that the allocator has handed out, in its pools and in mappings of their own (mallinfo2). It locks each pool in turn.
+size_t kernel_allocated_bytes(void);
+
 /// Makes the calling thread, and no other, access files as this user and group (setfsuid). It needs root.
 void kernel_access_files_as(unsigned int user, unsigned int group);
 
