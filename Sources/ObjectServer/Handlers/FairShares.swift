@@ -25,8 +25,6 @@ package final class FairShares: Sendable {
 
     var isContended: Bool { pauses.withLock { $0.isContended } }
 
-    package var smallRequests: Int { reads.load(ordering: .relaxed) + writes.load(ordering: .relaxed) }
-
     func noteSmallRead() { reads.add(1, ordering: .relaxed) }
 
     func noteSmallWrite() { writes.add(1, ordering: .relaxed) }
