@@ -60,7 +60,8 @@ final class Reconstructor: @unchecked Sendable {
     private let settings: FragmentSettings
     private let now: @Sendable () -> Timestamp
     private let eventLoop: any EventLoop
-    private let rebuilds, smallRebuilds: TaskGate
+    /// One for each of `sizeClasses`.
+    private let rebuilds: [TaskGate]
     /// Bodies whose fate depends on their age. The monotonic clock decides, so that clock skew deletes nothing.
     private var sightings: [ObjectKey: (first: NIODeadline, last: NIODeadline)] = [:]
 
@@ -72,8 +73,11 @@ final class Reconstructor: @unchecked Sendable {
     private static let maximumSightings = 100_000
     /// Each holds a piece of every source in memory.
     private static let rebuildsAtOnce = 4
-    /// Those whose sources have at most so many bytes together. Many of them share one commit.
-    private static let small = (bytes: Int64(512 << 10), atOnce: 64)
+    /// How many run at once of those whose sources have at most so many bytes together: 32 MiB of each class, so that
+    /// small ones share their commits.
+    private static let sizeClasses: [(bytes: Int64, atOnce: Int)] = [
+        (256 << 10, 128), (512 << 10, 64), (2 << 20, 16), (.max, rebuildsAtOnce),
+    ]
     private static let maximumWaiting = 8192
 
     init(
@@ -84,8 +88,9 @@ final class Reconstructor: @unchecked Sendable {
         self.settings = settings
         self.now = now
         self.eventLoop = eventLoop
-        rebuilds = TaskGate(width: Self.rebuildsAtOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
-        smallRebuilds = TaskGate(width: Self.small.atOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
+        rebuilds = Self.sizeClasses.map {
+            TaskGate(width: $0.atOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
+        }
     }
 
     /// Never fails. `stored` means that the device needs nothing of this body from `source` any more.
@@ -296,7 +301,7 @@ final class Reconstructor: @unchecked Sendable {
                         body: twin),
                     to: subject.log)
             }
-            let gate = length * Int64(sources.count) <= Self.small.bytes ? smallRebuilds : rebuilds
+            let gate = rebuilds[Self.sizeClasses.count { $0.bytes < length * Int64(sources.count) }]
             let outcome = gate.run { [self] in
                 FragmentRebuild(
                     subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,

@@ -25,6 +25,8 @@ final class Backfill: @unchecked Sendable {
     private typealias Page = (versions: [ReplicaVersion], next: UInt64)
 
     private static let sourcesAtOnce = 16
+    /// Of one source, from their reading until they are stored. The page cache has to keep them that long.
+    private static let pagesAtOnce = (replicas: 2, fragments: 4)
     private static let timeout = TimeAmount.seconds(30)
     private static let surveyTimeout = TimeAmount.seconds(10)
 
@@ -115,7 +117,7 @@ final class Backfill: @unchecked Sendable {
                 device: source, policy: space, partPower: UInt8(ring.partPower),
                 partitions: Array(partitions.prefix(DigestQuery.maximumPartitions)))
             let done = eventLoop.makePromise(of: Void.self)
-            walk(read(query, node), query, node, done)
+            walk(query, node, after: eventLoop.makeSucceededVoidFuture(), fetching: [], done)
             return done.futureResult.flatMap { [self] in
                 PairComparison(
                     own: device, other: source, policy: space, partPower: ring.partPower, isSuccessor: false, log: log,
@@ -125,19 +127,28 @@ final class Backfill: @unchecked Sendable {
         }
     }
 
-    /// The sources read the next page while this one is fetched.
+    /// The source reads one page, the other holders of fragments an earlier one, and the device writes those before:
+    /// no disk waits for another.
+    ///
+    /// - Parameters:
+    ///   - prefetched: ends when the other holders have read the page before.
+    ///   - fetching: the last pages, each of which says whether all of it came.
     private func walk(
-        _ page: EventLoopFuture<Page?>, _ query: WalkQuery, _ node: any StorageNode, _ done: EventLoopPromise<Void>
+        _ query: WalkQuery, _ node: any StorageNode, after prefetched: EventLoopFuture<Void>,
+        fetching: [EventLoopFuture<Bool>], _ done: EventLoopPromise<Void>
     ) {
-        page.whenComplete { [self] result in
-            guard let page = try? result.get() else { return done.succeed() }
+        let limit = Fragment.isSpace(space) ? Self.pagesAtOnce.fragments : Self.pagesAtOnce.replicas
+        let room = fetching.count < limit ? eventLoop.makeSucceededFuture(true) : fetching[0]
+        room.flatMap { [self] in $0 ? read(query, node) : eventLoop.makeSucceededFuture(nil) }.whenComplete {
+            [self] result in
+            guard let page = try? result.get() else { return EventLoopFuture.andAllComplete(fetching, promise: done) }
+            let ready = prefetched.flatMap { [self] in prefetch(page.versions, besides: query.device) }
+            let fetched = ready.flatMap { [self] in bring(page.versions, query.device) }.map { $0.isEmpty }
+            let pages = Array(fetching.suffix(limit - 1)) + [fetched]
+            guard page.next > query.position else { return EventLoopFuture.andAllComplete(pages, promise: done) }
             var next = query
             next.position = page.next
-            let following = page.next > query.position ? read(next, node) : nil
-            bring(page.versions, query.device).whenComplete { [self, next] result in
-                guard let following, (try? result.get())?.isEmpty == true else { return done.succeed() }
-                walk(following, next, node, done)
-            }
+            walk(next, node, after: ready, fetching: pages, done)
         }
     }
 
@@ -151,7 +162,7 @@ final class Backfill: @unchecked Sendable {
                     (try? log.version(of: ObjectKey(policy: space, hash: $0.hash)))?.timestamp ?? 0
                         < $0.timestamp.rawValue
                 }
-            }.flatMap { [self] lacking in prefetch(lacking, besides: query.device).map { (lacking, next) } }
+            }.map { ($0, next) }
         }
     }
 
@@ -189,15 +200,20 @@ extension ObjectServer {
         else {
             return call.reply(.replication(.walked([], next: 0)))
         }
-        log.reply(to: call, inBackground: true) {
-            let wanted = Set(query.partitions)
-            let (found, next) = try LogWalk(log, policy: query.policy).page(
-                from: LogPosition(rawValue: query.position), limit: VersionQuery.maximumLimit, walker: wanted.hashValue
-            ) { wanted.contains(UInt32(truncatingIfNeeded: $0.partition(partPower: Int(query.partPower)))) }
-            let versions = found.map {
-                ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live)
-            }
-            return .replication(.walked(versions, next: next?.rawValue ?? 0))
+        log.reply(to: call, inBackground: true) { .replication(try query.reply(from: log)) }
+    }
+}
+
+extension WalkQuery {
+    /// Blocks.
+    fileprivate func reply(from log: DeviceLog) throws -> ReplicationReply {
+        let wanted = Set(partitions)
+        let (found, next) = try LogWalk(log, policy: policy).page(
+            from: LogPosition(rawValue: position), limit: VersionQuery.maximumLimit, walker: wanted.hashValue
+        ) { wanted.contains(UInt32(truncatingIfNeeded: $0.partition(partPower: Int(partPower)))) }
+        let versions = found.map {
+            ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live)
         }
+        return .walked(versions, next: next?.rawValue ?? 0)
     }
 }
