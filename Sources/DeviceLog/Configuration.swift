@@ -53,7 +53,7 @@ package struct Configuration: Sendable {
     package var driver = Driver.threads
     /// Runs the blocking work instead of threads of the device's own.
     package var workers: WorkerPool?
-    /// Shared by the devices of a node; `nil`: repairs take all the processor time that they can get.
+    /// The node's budget for background work; `nil`: no limit.
     package var processor: ProcessorShare?
     /// Whether the disk has to seek.
     package var isRotational = false
@@ -70,7 +70,7 @@ package struct Configuration: Sendable {
     package var maximumBatchRecords = 4096
     /// A batch of more records than this shows load: the next one is then given time to grow.
     package var gatherAbove = 16
-    /// That time, including the last sync.
+    /// The upper limit of that time, including the last sync.
     package var gatherMicroseconds = 1500
     /// Memory for the last records, which are written past the page cache; 0 switches it off.
     package var recentBytes = 4 << 20
@@ -80,6 +80,8 @@ package struct Configuration: Sendable {
     package var maximumQueuedBytes = 64 << 20
     /// Objects and rows held in memory before they move to the index.
     package var memoryEntries = 32_768
+    /// Changes of objects that the journal keeps, 40 bytes each, while a reader needs them. A reader that is further behind walks the index.
+    package var journalEntries = 262_144
     /// Runs of the index below this are merged with each other; beyond, with those of about their size.
     package var indexRunSize: Int64 = 4 << 20
     /// Memory for blocks of the index in which something was found or leapt to; 0 switches it off. Only what is used is taken.

@@ -85,7 +85,7 @@ extension DeviceLog {
                 memory.flushing?.layer.objects.entries(policy: policy, from: first, through: last) ?? []
             )
         }
-        let recent = Self.merge(
+        let recent = ObjectTable.merge(
             active.sorted { $0.hash < $1.hash }, over: flushing.sorted { $0.hash < $1.hash })
         var next = 0
         var isStopped = false
@@ -110,8 +110,10 @@ extension DeviceLog {
             _ = emit(recent[next - 1].key, recent[next - 1].entry)
         }
     }
+}
 
-    private static func merge(_ upper: [ObjectTable.Slot], over lower: [ObjectTable.Slot]) -> [ObjectTable.Slot] {
+extension ObjectTable {
+    fileprivate static func merge(_ upper: [ObjectTable.Slot], over lower: [ObjectTable.Slot]) -> [ObjectTable.Slot] {
         var merged: [ObjectTable.Slot] = []
         var index = 0
         for slot in upper {

@@ -70,6 +70,7 @@ package final class ObjectServer: StorageHandler {
         case .replication(.range(let query)): versions(query, call: call)
         case .replication(.objects(let query)): objects(query, call: call)
         case .replication(.walk(let query)): walk(query, call: call)
+        case .replication(.journal(let query)): journal(query, call: call)
         case .replication(.passes): passes(call)
         case .replication(.reclaim(let reclaim)): self.reclaim(reclaim, call: call)
         case .replication(.fetch(let fetch)): self.fetch(fetch, call: call)
@@ -129,7 +130,9 @@ extension StorageFailure {
 
 extension StorageFailure {
     /// The same for the error of a job on a device's threads.
-    init(ofJob error: any Error) { self = (error as? DeviceLogError).map(Self.init) ?? Self(.closing, "\(error)") }
+    init(ofJob error: any Error) {
+        self = error as? Self ?? (error as? DeviceLogError).map(Self.init) ?? Self(.closing, "\(error)")
+    }
 }
 
 extension DeviceLog {

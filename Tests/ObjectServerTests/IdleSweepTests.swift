@@ -39,19 +39,23 @@ struct IdleSweepTests {
         try await cluster.close()
     }
 
-    @Test func aPartitionIsWalkedForTombstonesAfterAChangeOrWhenOneIsDue() {
-        let (early, late) = (Timestamp(rawValue: 10), Timestamp(rawValue: 20))
-        var survey = TombstoneSurvey(partPower: 4, now: .uptimeNanoseconds(0))
-        #expect(survey.needsWalk(1, digest: 7, before: early))
-        #expect(!survey.needsWalk(1, digest: 0, before: early))
-        survey.note(1, digest: 7, oldest: nil)
-        survey.note(2, digest: 7, oldest: early)
-        #expect(!survey.needsWalk(1, digest: 7, before: late))
-        #expect(survey.needsWalk(1, digest: 8, before: late))
-        #expect(!survey.needsWalk(2, digest: 7, before: early))
-        #expect(survey.needsWalk(2, digest: 7, before: late))
-        #expect(!survey.isValid(partPower: 5, now: .uptimeNanoseconds(0)))
-        #expect(!survey.isValid(partPower: 4, now: .uptimeNanoseconds(0) + TombstoneSurvey.lifetime))
+    @Test func aPartitionIsWalkedForTombstonesOnceOrWhenAnUnlistedOneIsDue() {
+        let (early, middle, late) = (Timestamp(rawValue: 10), Timestamp(rawValue: 20), Timestamp(rawValue: 30))
+        let (first, second) = (PathHash(high: 1, low: 0), PathHash(high: 1 << 63, low: 0))
+        var survey = TombstoneSurvey(partPower: 1, maxListed: 1)
+        var plan = survey.plan([0, 1], before: early)
+        #expect(plan.unknown == [0, 1])
+        survey.note(first, deletedAt: early)
+        survey.note(second, deletedAt: middle)
+        plan = survey.plan([0, 1], before: early)
+        #expect(plan.listed.isEmpty && plan.unknown.isEmpty)
+        plan = survey.plan([1], before: middle)
+        #expect(plan.listed.isEmpty && plan.unknown.isEmpty)
+        plan = survey.plan([0, 1], before: late)
+        #expect(plan.listed.map(\.hash) == [first] && plan.unknown == [1])
+        survey.note(first, deletedAt: nil)
+        plan = survey.plan([0], before: late)
+        #expect(plan.listed.isEmpty && plan.unknown.isEmpty)
     }
 
     @Test func theExpiryIndexIsReadOnlyWhenAnEntryIsDue() throws {

@@ -24,7 +24,8 @@ final class ReplicaCluster: Sendable {
     init(
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
         isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60),
-        queuedWrites: Int? = nil, beforeStart: ((DeviceLog) -> Void)? = nil
+        queuedWrites: Int? = nil, journalEntries: Int? = nil, usesJournals: Bool = true,
+        fetchLoops: [any EventLoop] = [], beforeStart: ((DeviceLog) -> Void)? = nil
     ) throws {
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
         nodes.ring.withLock { $0 = ring }
@@ -39,7 +40,9 @@ final class ReplicaCluster: Sendable {
                 beforeStart(earlier)
                 earlier.close()
             }
-            let log = try Self.open(device, fileSystem, isNewcomer: newcomers.contains(device), queuedWrites: queuedWrites)
+            let log = try Self.open(
+                device, fileSystem, isNewcomer: newcomers.contains(device), queuedWrites: queuedWrites,
+                journalEntries: journalEntries)
             let partitions = (0..<ring.partitionCount).filter { ring.primaries(of: $0).contains(Int(device)) }
             for policy in policies {
                 try log.place(.objects(policy), partPower: partPower, new: [:], all: Set(partitions.map { UInt32($0) }))
@@ -53,7 +56,8 @@ final class ReplicaCluster: Sendable {
             servers[device] = server
             files[device] = fileSystem
             replicators[device] = ObjectReplicator(
-                server: server, eventLoop: group.next(), logger: Self.logger, interval: .hours(1),
+                server: server, eventLoop: group.next(), fetchLoops: fetchLoops, usesJournals: { usesJournals },
+                logger: Self.logger, interval: .hours(1),
                 reclaimAfter: reclaimAfter,
                 now: { [nodes] in Timestamp(ticks: nodes.clock.load(ordering: .relaxed)) },
                 rowTarget: { RowTarget(device: $2, container: PathHash(high: 0, low: 0)) },
@@ -108,11 +112,12 @@ final class ReplicaCluster: Sendable {
 
     /// A comparison of all partitions of two devices by pages of so many versions.
     func comparison(
-        _ own: UInt16, with other: UInt16, page: Int, bring: @escaping ([ReplicaVersion]) -> EventLoopFuture<[PathHash]>
+        _ own: UInt16, with other: UInt16, cursor: ComparisonCursor? = nil, page: Int,
+        bring: @escaping ([ReplicaVersion]) -> EventLoopFuture<[PathHash]>
     ) -> PairComparison {
         PairComparison(
             own: own, other: other, policy: 0, partPower: today.partPower, isSuccessor: false, log: logs[own]!,
-            node: nodes.all.withLock { $0[other]! }, page: page, on: group.next(), bring: bring)
+            node: nodes.all.withLock { $0[other]! }, cursor: cursor, page: page, on: group.next(), bring: bring)
     }
 
     func run(_ comparison: PairComparison, _ partitions: [UInt32]) async throws {
@@ -159,6 +164,11 @@ final class ReplicaCluster: Sendable {
 
     /// Reads of single objects, on all nodes.
     var objectRequests: Int { nodes.reads.load(ordering: .relaxed) }
+
+    /// Calls back on the event loop before a node handles a request.
+    func observeRequests(_ observer: (@Sendable (StorageRequest, ServerCall) -> Void)?) {
+        nodes.observer.withLock { $0 = observer }
+    }
 
     /// The answer of a device to anything.
     func ask(_ request: StorageRequest, on device: UInt16) async throws -> StorageReply {
@@ -242,8 +252,11 @@ final class ReplicaCluster: Sendable {
         try await group.shutdownGracefully()
     }
 
-    private static func open(_ device: UInt16, _ files: FaultyFileSystem, isNewcomer: Bool, queuedWrites: Int? = nil) throws -> DeviceLog {
+    private static func open(
+        _ device: UInt16, _ files: FaultyFileSystem, isNewcomer: Bool, queuedWrites: Int? = nil, journalEntries: Int? = nil
+    ) throws -> DeviceLog {
         var configuration = Configuration()
+        if let journalEntries { configuration.journalEntries = journalEntries }
         if let queuedWrites { configuration.maximumQueuedWrites = queuedWrites }
         configuration.segmentSize = 1 << 20
         configuration.zeroAhead = 0
@@ -262,6 +275,8 @@ final class ReplicaCluster: Sendable {
 
         func handle(_ request: StorageRequest, call: ServerCall) {
             if case .readObject = request { nodes.reads.add(1, ordering: .relaxed) }
+            let observer = nodes.observer.withLock { $0 }
+            observer?(request, call)
             server.handle(request, call: call)
         }
 
@@ -270,6 +285,7 @@ final class ReplicaCluster: Sendable {
 
     private final class Nodes: NodeDirectory {
         let reads = Atomic(0)
+        let observer = Mutex<(@Sendable (StorageRequest, ServerCall) -> Void)?>(nil)
         let all = Mutex<[UInt16: LocalNode]>([:])
         let away = Mutex<Set<UInt16>>([])
         let ring = Mutex<Ring?>(nil)

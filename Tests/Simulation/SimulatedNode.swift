@@ -274,6 +274,8 @@ final class SimulatedNode: @unchecked Sendable {
         configuration.blobPiece = 8 << 10
         configuration.recentBytes = 64 << 10
         configuration.memoryEntries = 64
+        // Some journals overflow between two passes, some in an outage, and some never.
+        configuration.journalEntries = [8, 64, 512, 4096][Int(disk.id) % 4]
         configuration.indexRunSize = 16 << 10
         configuration.indexMemory = disk.id % 4 == 1 ? 8 << 10 : 256 << 10
         configuration.zeroAhead = 0

@@ -18,6 +18,7 @@ final class Catalog: Sendable {
         var gaps = RowGaps()
         var tableChanges = ChangeJournal<TableKey>()
         var linkChanges = ChangeJournal<ObjectKey>()
+        var journal = ObjectJournal()
         var evictions = EvictionLedger()
 
         static func emptyLayer(firstPending: UInt64) -> MemoryLayer {
@@ -111,6 +112,7 @@ final class Catalog: Sendable {
                 memory.counters.add(change.new.kind, 1)
                 memory.counters.savedWords += Int64(change.new.savedWords) - Int64(change.old?.savedWords ?? 0)
                 memory.digests.toggle(change.key, change.new.version)
+                memory.journal.note(change.key, from: change.old?.version ?? .absent, to: change.new.version)
                 if change.key.mayBeLink { memory.linkChanges.note(change.key) }
                 if change.new.kind == .evicted { active.evictions.add(firstIn: change.new.data.segment) }
             }

@@ -3,9 +3,11 @@ import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
+import Synchronization
 
 /// The fetches of a node: so many at once for each device and no more, and each object once at a time.
 ///
+/// It passes the fetches of some devices on to fetchers on other event loops, always the same one for a device.
 /// Unchecked: bound to its event loop.
 final class ObjectFetcher: @unchecked Sendable {
     private struct Place: Hashable {
@@ -35,15 +37,23 @@ final class ObjectFetcher: @unchecked Sendable {
     private var lastOfFamily: [Place: EventLoopFuture<ObjectFetch.Outcome>] = [:]
     /// Each device has its own, so that a slow one holds up no other.
     private var gates: [UInt16: Gates] = [:]
-    /// Since the start.
-    private(set) var objects: Int64 = 0
-    private(set) var bytes: Int64 = 0
+    private let others: [ObjectFetcher]
+    /// The index in `others` of each device's fetcher; the one past the last stands for this one.
+    private var assigned: [UInt16: Int] = [:]
+    private let storedObjects = Atomic<Int64>(0)
+    private let storedBytes = Atomic<Int64>(0)
+
+    /// Since the start, by all fetchers.
+    var objects: Int64 { others.reduce(storedObjects.load(ordering: .relaxed)) { $0 + $1.objects } }
+    var bytes: Int64 { others.reduce(storedBytes.load(ordering: .relaxed)) { $0 + $1.bytes } }
 
     /// Bodies of this many objects are in memory: at most 256 KiB of each, or two pieces of a large one.
     private static let singlesAtOnce = 32
     /// And those of this many batches: of each one answer that is being written, and one that is on its way. They have a gate of their own, since they
     /// wait for fetches of single objects.
     private static let batchesAtOnce = 24
+    /// Small fragments that are rebuilt together share a commit, and a hard disk needs megabytes for each sync.
+    private static let fragmentsAtOnce = 128
     /// Beyond this a fetch fails at once; whoever asks has a limit below it.
     private static let maximumSinglesWaiting = 65_536
     private static let maximumBatchesWaiting = 1024
@@ -52,8 +62,9 @@ final class ObjectFetcher: @unchecked Sendable {
         _ server: ObjectServer, rowTarget: @escaping ObjectServer.RowTargets,
         rings: @escaping @Sendable () -> [UInt8: Ring], isEventual: @escaping @Sendable (UInt8) -> Bool,
         isRecent: @escaping @Sendable (Timestamp) -> Bool, reconstructor: Reconstructor? = nil,
-        on eventLoop: any EventLoop
+        others: [ObjectFetcher] = [], on eventLoop: any EventLoop
     ) {
+        self.others = others
         self.isRecent = isRecent
         self.reconstructor = reconstructor
         self.server = server
@@ -77,9 +88,30 @@ final class ObjectFetcher: @unchecked Sendable {
             singles: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             awaited: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             batches: TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop),
-            fragments: TaskGate(width: 2 * Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
+            fragments: TaskGate(width: Self.fragmentsAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
         gates[device] = new
         return new
+    }
+
+    /// The fetcher of a device, unless it is this one.
+    private func other(for device: UInt16) -> ObjectFetcher? {
+        guard !others.isEmpty else { return nil }
+        let index = assigned[device] ?? assigned.count % (others.count + 1)
+        assigned[device] = index
+        return index < others.count ? others[index] : nil
+    }
+
+    /// Has all reconstructors forget the bodies that have not come up for a long time.
+    func endPass() {
+        reconstructor?.endPass()
+        for other in others { other.eventLoop.execute { other.endPass() } }
+    }
+
+    /// As `Reconstructor.lostObjects`, of all reconstructors.
+    func lostObjects() -> EventLoopFuture<[LostObject]> {
+        let own = reconstructor?.lostObjects() ?? eventLoop.makeSucceededFuture([])
+        let rest = others.map { other in other.eventLoop.flatSubmit { other.lostObjects() } }
+        return own.fold(rest) { [eventLoop] in eventLoop.makeSucceededFuture($0 + $1) }
     }
 
     /// Brings `version` or something newer of an object to a device of this node; at once when it is there. On the event loop; never fails.
@@ -89,6 +121,11 @@ final class ObjectFetcher: @unchecked Sendable {
         _ version: ReplicaVersion, policy: UInt8, to device: UInt16, from source: UInt16,
         reserveAccess: ReserveAccess = .none, isAwaited: Bool = false
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
+        if let other = other(for: device) {
+            return other.eventLoop.flatSubmit {
+                other.fetch(version, policy: policy, to: device, from: source, reserveAccess: reserveAccess, isAwaited: isAwaited)
+            }.hop(to: eventLoop)
+        }
         let place = Place(device: device, key: ObjectKey(policy: policy, hash: version.hash))
         if let known = underWay[place] {
             // Whether a source may give up its fragment depends on which one it has.
@@ -132,6 +169,11 @@ final class ObjectFetcher: @unchecked Sendable {
         reserveAccess: ReserveAccess = .none, isAwaited: Bool = false
     ) -> EventLoopFuture<[ObjectFetch.Outcome]> {
         guard !versions.isEmpty else { return eventLoop.makeSucceededFuture([]) }
+        if let other = other(for: device) {
+            return other.eventLoop.flatSubmit {
+                other.fetch(versions, policy: policy, to: device, from: source, reserveAccess: reserveAccess, isAwaited: isAwaited)
+            }.hop(to: eventLoop)
+        }
         if Fragment.isSpace(policy) || reserveAccess != .none || isAwaited {
             let outcomes = versions.map {
                 self.fetch($0, policy: policy, to: device, from: source, reserveAccess: reserveAccess, isAwaited: isAwaited)
@@ -154,8 +196,8 @@ final class ObjectFetcher: @unchecked Sendable {
 
     /// Of an object that was stored.
     func count(_ bytes: Int64) {
-        objects += 1
-        self.bytes += bytes
+        storedObjects.add(1, ordering: .relaxed)
+        storedBytes.add(bytes, ordering: .relaxed)
     }
 
     private func start(

@@ -21,6 +21,8 @@ package final class ObjectReplicator: @unchecked Sendable {
         package var fetchedBytes: Int64 = 0
         package var failedFetches: Int64 = 0
         package var evictedObjects: Int64 = 0
+        /// Keys whose versions were compared with those of another replica.
+        package var comparedKeys: Int64 = 0
         /// Tombstones that this node had all replicas give up, counted on each.
         package var reclaimedTombstones: Int64 = 0
         /// Of the last pass.
@@ -53,11 +55,12 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let logger: Logger
     private let rings: @Sendable () -> [UInt8: Ring]
     private let ringsVersion: @Sendable () -> UInt64
+    private let usesJournals: @Sendable () -> Bool
     let fetcher: ObjectFetcher
     /// Objects that are fetched, and objects that are given away.
     package let control = WorkerControl(name: "object-replicator", unit: .objects)
     private let passes: PassSchedule
-    private let reclaim: TombstoneReclaim
+    let reclaim: TombstoneReclaim
     private let damage: DamageRepair
     private let losses: LossSurvey
     private let fragments: FragmentSettings?
@@ -76,8 +79,12 @@ package final class ObjectReplicator: @unchecked Sendable {
     private var shortSpaces: Set<UInt8> = []
     /// Copies of each device under way that were damaged when others were met.
     private var damaged: [UInt16: Set<PathHash>] = [:]
+    /// Of each device, for each key space and other device.
+    private var cursors: [UInt16: [JournalReader: ComparisonCursor]] = [:]
 
     /// - Parameters:
+    ///   - fetchLoops: further event loops, over which the fetches of the devices are spread.
+    ///   - usesJournals: whether all nodes understand `JournalQuery`.
     ///   - ringsVersion: never newer than what `rings` answers next.
     ///   - isEventual: whether a storage policy acknowledges writes that are on handoffs alone.
     ///   - fragments: needed if `rings` has key spaces of fragments.
@@ -86,7 +93,8 @@ package final class ObjectReplicator: @unchecked Sendable {
     ///   - reclaimAfter: how old tombstones are, at least, when they are given up.
     ///   - now: the clock that timestamps are from.
     package init(
-        server: ObjectServer, eventLoop: any EventLoop, logger: Logger, interval: TimeAmount = .seconds(30),
+        server: ObjectServer, eventLoop: any EventLoop, fetchLoops: [any EventLoop] = [],
+        usesJournals: @escaping @Sendable () -> Bool = { true }, logger: Logger, interval: TimeAmount = .seconds(30),
         reclaimAfter: TimeAmount = .hours(1), now: @escaping @Sendable () -> Timestamp,
         ringsVersion: @escaping @Sendable () -> UInt64 = { 0 }, rowTarget: @escaping ObjectServer.RowTargets,
         isEventual: @escaping @Sendable (UInt8) -> Bool = { _ in false }, fragments: FragmentSettings? = nil,
@@ -99,10 +107,14 @@ package final class ObjectReplicator: @unchecked Sendable {
         lanes = DeviceLanes(of: control, on: eventLoop)
         self.rings = rings
         self.ringsVersion = ringsVersion
-        fetcher = ObjectFetcher(
-            server, rowTarget: rowTarget, rings: rings, isEventual: isEventual,
-            isRecent: { $0.ticks + UInt64(reclaimAfter.nanoseconds / 10_000) / 2 > now().ticks },
-            reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: eventLoop) }, on: eventLoop)
+        self.usesJournals = usesJournals
+        func makeFetcher(on loop: any EventLoop, others: [ObjectFetcher] = []) -> ObjectFetcher {
+            ObjectFetcher(
+                server, rowTarget: rowTarget, rings: rings, isEventual: isEventual,
+                isRecent: { $0.ticks + UInt64(reclaimAfter.nanoseconds / 10_000) / 2 > now().ticks },
+                reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: loop) }, others: others, on: loop)
+        }
+        fetcher = makeFetcher(on: eventLoop, others: fetchLoops.filter { $0 !== eventLoop }.map { makeFetcher(on: $0) })
         self.fragments = fragments
         fragmentScan = FragmentScan(fetcher, control: control)
         linkSweep = fragments.map { LinkSweep(server, settings: $0, now: now, on: eventLoop) }
@@ -152,9 +164,10 @@ package final class ObjectReplicator: @unchecked Sendable {
         let devices = server.devices
         remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
         settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        cursors = cursors.filter { devices[$0.key] != nil }
         return lanes.run(devices) { pass($0, $1) }.map { [self] in
             current.passes += 1
-            fetcher.reconstructor?.endPass()
+            fetcher.endPass()
             if !lanes.isIdle { current.isComplete = false }
             publish()
         }
@@ -198,6 +211,7 @@ package final class ObjectReplicator: @unchecked Sendable {
                     guard let linkSweep, control.timeToNextStep() == nil else { return eventLoop.makeSucceededVoidFuture() }
                     return linkSweep.run(device, log, keys: policy, ring)
                 }.flatMap { [self] in
+                    reclaim.follow(device, log, policy: policy, partPower: ring.partPower)
                     guard reclaim.isDue(device, log, policy: policy) else { return eventLoop.makeSucceededVoidFuture() }
                     return reclaim.run(
                         device, log, policy: policy, ring, ringsVersion: version,
@@ -301,9 +315,11 @@ package final class ObjectReplicator: @unchecked Sendable {
                 noteUnfinished(device, in: policy)
                 return eventLoop.makeSucceededVoidFuture()
             }
+            let reader = JournalReader.comparison(space: policy, with: other)
+            let cursor = usesJournals() ? cursors[device]?[reader] ?? ComparisonCursor() : nil
             let comparison = PairComparison(
                 own: device, other: other, policy: policy, partPower: ring.partPower, isSuccessor: isSuccessor,
-                log: log, node: node, on: eventLoop
+                log: log, node: node, cursor: cursor, on: eventLoop
             ) { [self] versions in fetch(versions, policy, to: device, from: other) }
             return comparison.run(shared).assumeIsolated().map { [self] in
                 for partition in behind.isEmpty ? [] : shared where !comparison.unsettled.contains(partition) {
@@ -316,6 +332,8 @@ package final class ObjectReplicator: @unchecked Sendable {
                         agreed[partition, default: 0] += 1
                     }
                 }
+                if let next = comparison.nextCursor { cursors[device, default: [:]][reader] = next }
+                current.comparedKeys += Int64(comparison.comparedKeys)
                 damaged[device, default: []].formUnion(comparison.damaged)
                 if !isSuccessor { for partition in comparison.alike { alike[Int(partition)] += 1 } }
                 current.differingPartitions += Int64(comparison.differingPartitions)
@@ -402,7 +420,7 @@ package final class ObjectReplicator: @unchecked Sendable {
     /// thread.
     package func lostObjects() -> EventLoopFuture<[LostObject]> {
         eventLoop.flatSubmit { [self] in
-            losses.run().and(fetcher.reconstructor?.lostObjects() ?? eventLoop.makeSucceededFuture([])).map { $0 + $1 }
+            losses.run().and(fetcher.lostObjects()).map { $0 + $1 }
         }
     }
 

@@ -30,6 +30,13 @@ extension ObjectServer {
         log.reply(to: call, inBackground: true) { .replication(.versions(try log.versions(query))) }
     }
 
+    func journal(_ query: JournalQuery, call: ServerCall) {
+        guard let log = device(query.device, call: call), areValid(query.partitions, query.partPower, call) else {
+            return
+        }
+        log.reply(to: call, inBackground: true) { .replication(try query.reply(from: log)) }
+    }
+
     private func areValid(_ partitions: [UInt32], _ partPower: UInt8, _ call: ServerCall) -> Bool {
         let isAscending = zip(partitions, partitions.dropFirst()).allSatisfy { $0 < $1 }
         let isValid = isAscending && partitions.last.map { UInt64($0) < 1 << UInt64(partPower) } ?? true

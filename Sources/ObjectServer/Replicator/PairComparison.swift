@@ -6,6 +6,7 @@ import StorageWire
 
 /// A comparison of some partitions of one device with those of another: digests first, then keys and versions where they differ.
 ///
+/// With a cursor it first tries the keys that the journals suggest, and walks only the partitions that those do not explain.
 /// Unchecked: bound to its event loop.
 final class PairComparison: @unchecked Sendable {
     let own: UInt16
@@ -26,6 +27,14 @@ final class PairComparison: @unchecked Sendable {
     private(set) var unsettled: Set<UInt32> = []
     /// Own damaged copies, before anything was brought in their place.
     private(set) var damaged: Set<PathHash> = []
+    private(set) var comparedKeys = 0
+    /// `nil` if the journals are not used.
+    private let cursor: ComparisonCursor?
+    /// The positions of the first digests, and what has differed; `nil` once some differences are unknown.
+    private var reached: ComparisonCursor? = ComparisonCursor()
+
+    /// Where the next comparison begins.
+    var nextCursor: ComparisonCursor? { reached?.own == nil ? cursor : reached }
 
     private static let timeout = TimeAmount.seconds(30)
     private static let partitionsPerQuery = 4096
@@ -37,7 +46,7 @@ final class PairComparison: @unchecked Sendable {
 
     init(
         own: UInt16, other: UInt16, policy: UInt8, partPower: Int, isSuccessor: Bool, log: DeviceLog,
-        node: any StorageNode, page: Int = VersionQuery.maximumLimit,
+        node: any StorageNode, cursor: ComparisonCursor? = nil, page: Int = VersionQuery.maximumLimit,
         on eventLoop: any EventLoop,
         bring: @escaping ([ReplicaVersion]) -> EventLoopFuture<[PathHash]>
     ) {
@@ -48,6 +57,7 @@ final class PairComparison: @unchecked Sendable {
         self.isSuccessor = isSuccessor
         self.log = log
         self.node = node
+        self.cursor = isSuccessor ? nil : cursor
         self.page = page
         self.eventLoop = eventLoop
         self.bring = bring
@@ -60,28 +70,68 @@ final class PairComparison: @unchecked Sendable {
     }
 
     private func compareDigests(_ partitions: [UInt32]) -> EventLoopFuture<Void> {
-        var query = DigestQuery(
-            device: other, policy: policy, partPower: UInt8(partPower), partitions: partitions,
-            mustBeForeign: isSuccessor)
-        let asked = node.ask(.replication(.digests(query)), within: Self.timeout, on: eventLoop)
-        query.device = own
-        let counted = log.workers.run(on: eventLoop) { [log, query] in try log.digests(query) }
-        return asked.and(counted).flatMap { [self] reply, own in
-            guard case .replication(.digests(let theirs)) = reply, theirs.count == own.count else {
-                unsettled.formUnion(partitions)
-                return eventLoop.makeSucceededVoidFuture()
+        digests(of: partitions).flatMap { [self] own, theirs in
+            guard theirs.digests.count == own.digests.count else { return fail(partitions) }
+            if cursor != nil, reached != nil, reached?.own == nil {
+                reached = ComparisonCursor(own: own.position, other: theirs.position)
             }
-            let differing = partitions.indices.filter { own[$0] != theirs[$0] }.map { partitions[$0] }
+            let differing = partitions.indices.filter { own.digests[$0] != theirs.digests[$0] }
             differingPartitions += differing.count
-            alike += partitions.indices.filter { own[$0] == theirs[$0] }.map { partitions[$0] }
+            alike += partitions.indices.filter { own.digests[$0] == theirs.digests[$0] }.map { partitions[$0] }
             let groups = differing.parts(of: Self.partitionsPerGroup)
             return BoundedTasks.run(groups.count, width: Self.width, on: eventLoop) { [self] in
-                compareVersions(groups[$0], from: PathHash(high: 0, low: 0))
+                compareChanges(groups[$0], of: partitions, own, theirs).flatMap { [self] unexplained in
+                    guard !unexplained.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
+                    return compareVersions(unexplained, from: PathHash(high: 0, low: 0))
+                }
             }
-        }.flatMapError { [self] _ in
-            unsettled.formUnion(partitions)
-            return eventLoop.makeSucceededVoidFuture()
+        }.flatMapError { [self] _ in fail(partitions) }
+    }
+
+    /// Of the own device and the other one. Without a cursor they name no changes.
+    private func digests(of partitions: [UInt32]) -> EventLoopFuture<(JournalDigests, JournalDigests)> {
+        let query = DigestQuery(
+            device: other, policy: policy, partPower: UInt8(partPower), partitions: partitions,
+            mustBeForeign: isSuccessor)
+        let opening = cursor.map {
+            JournalQuery(
+                device: other, policy: policy, partPower: query.partPower, partitions: partitions,
+                step: .open(reader: own, cursor: $0.other))
         }
+        let request = opening.map(ReplicationRequest.journal) ?? .digests(query)
+        let asked = node.ask(.replication(request), within: Self.timeout, on: eventLoop).flatMapThrowing { reply in
+            switch reply {
+            case .replication(.opened(let opened)): return opened
+            case .replication(.digests(let digests)): return JournalDigests(digests: digests, position: 0, start: nil)
+            default: throw StorageFailure(.unreachable)
+            }
+        }
+        let counted = log.workers.run(on: eventLoop) { [log, cursor] in
+            guard let cursor else { return JournalDigests(digests: try log.digests(query), position: 0, start: nil) }
+            return try DeviceJournal(log).open(
+                for: .comparison(space: query.policy, with: query.device), from: cursor.own, policy: query.policy,
+                partPower: Int(query.partPower), partitions)
+        }
+        return counted.and(asked)
+    }
+
+    /// Compares what has changed in the partitions at these indices, and returns those that have to be walked.
+    private func compareChanges(
+        _ indices: [Int], of all: [UInt32], _ ours: JournalDigests, _ theirs: JournalDigests
+    ) -> EventLoopFuture<[UInt32]> {
+        let partitions = indices.map { all[$0] }
+        guard let cursor, let ownChanges = ours.changes, let otherChanges = theirs.changes else {
+            return eventLoop.makeSucceededFuture(partitions)
+        }
+        let comparison = JournalComparison(
+            own: JournalComparison.Side(digests: indices.map { ours.digests[$0] }, changes: ownChanges),
+            other: JournalComparison.Side(digests: indices.map { theirs.digests[$0] }, changes: otherChanges),
+            on: other, node, policy: policy, partPower: partPower, partitions: partitions, log: log,
+            eventLoop: eventLoop)
+        return comparison.run(including: cursor.differing).flatMap { [self] outcome in
+            comparedKeys += comparison.comparedKeys
+            return compare(outcome.own, outcome.other).map { outcome.unexplained }
+        }.recover { _ in partitions }
     }
 
     /// A page of both, as far as both reach; the next one when what is newer there has come.
@@ -94,23 +144,29 @@ final class PairComparison: @unchecked Sendable {
         let walked = log.workers.run(on: eventLoop) { [log, query] in try log.versions(query) }
         return asked.and(walked).flatMap { [self] reply, own in
             guard case .replication(.versions(let theirs)) = reply, theirs.isWhole || !theirs.versions.isEmpty else {
-                unsettled.formUnion(partitions)
-                return eventLoop.makeSucceededVoidFuture()
+                return fail(partitions)
             }
             let last = [own, theirs].compactMap(\.last).min()
-            return compare(own.through(last), theirs.through(last)).flatMap { [self] in
+            let (ours, others) = (own.through(last), theirs.through(last))
+            comparedKeys += max(ours.count, others.count)
+            return compare(ours, others).flatMap { [self] in
                 guard let next = last?.successor else { return eventLoop.makeSucceededVoidFuture() }
                 return compareVersions(partitions, from: next)
             }
-        }.flatMapError { [self] _ in
-            unsettled.formUnion(partitions)
-            return eventLoop.makeSucceededVoidFuture()
-        }
+        }.flatMapError { [self] _ in fail(partitions) }
+    }
+
+    private func fail(_ partitions: [UInt32]) -> EventLoopFuture<Void> {
+        unsettled.formUnion(partitions)
+        reached = nil
+        return eventLoop.makeSucceededVoidFuture()
     }
 
     private func compare(_ own: [ReplicaVersion], _ theirs: [ReplicaVersion]) -> EventLoopFuture<Void> {
         let difference = VersionDifference(own: own, other: theirs)
         damaged.formUnion(difference.damaged)
+        reached?.differing += difference.differing
+        if reached?.differing.count ?? 0 > ComparisonCursor.maxDiffering { reached = nil }
         return bring(difference.wanted).map { [self] missing in
             let hashes = difference.unreadable + missing
             unsettled.formUnion(hashes.map { UInt32($0.partition(partPower: partPower)) })

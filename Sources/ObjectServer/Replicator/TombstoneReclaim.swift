@@ -20,6 +20,7 @@ final class TombstoneReclaim: @unchecked Sendable {
     private var surveys: [Place: TombstoneSurvey] = [:]
     /// Since the start.
     private(set) var reclaimed: Int64 = 0
+    private(set) var walkedPartitions = 0
 
     private static let timeout = TimeAmount.seconds(30)
 
@@ -38,6 +39,22 @@ final class TombstoneReclaim: @unchecked Sendable {
         self.eventLoop = eventLoop
     }
 
+    /// Notes the tombstones that have come and gone since the last pass.
+    func follow(_ device: UInt16, _ log: DeviceLog, policy: UInt8, partPower: Int) {
+        let (place, journal) = (Place(device: device, policy: policy), DeviceJournal(log))
+        guard let changes = journal.take(for: .tombstones(space: policy)), var survey = surveys.removeValue(forKey: place),
+            survey.partPower == partPower
+        else {
+            surveys[place] = TombstoneSurvey(partPower: partPower, maxListed: journal.limit)
+            return
+        }
+        changes.forEach { change in
+            guard change.policy == policy, change.kind == .tombstone || change.oldKind == .tombstone else { return }
+            survey.note(change.hash, deletedAt: change.kind == .tombstone ? Timestamp(rawValue: change.timestamp) : nil)
+        }
+        surveys[place] = survey
+    }
+
     /// Whether it is time to look again at a policy of a device.
     func isDue(_ device: UInt16, _ log: DeviceLog, policy: UInt8) -> Bool {
         guard log.tombstones > 0 else { return false }
@@ -46,7 +63,7 @@ final class TombstoneReclaim: @unchecked Sendable {
         } ?? true
     }
 
-    /// On the event loop; never fails.
+    /// On the event loop, after `follow`; never fails.
     ///
     /// - Parameter partitions: in ascending order; those of which the device is the first primary and all the others have the same as it.
     func run(
@@ -65,36 +82,39 @@ final class TombstoneReclaim: @unchecked Sendable {
         }
     }
 
-    /// Walks only those of the partitions that have changed, or whose oldest tombstone is due.
+    /// Takes the tombstones from the survey, and walks only the partitions for which that is not enough.
     private func reclaim(
         _ place: Place, _ log: DeviceLog, _ ring: Ring, _ partitions: [UInt32], before: Timestamp
     ) -> EventLoopFuture<Void> {
-        log.workers.run(on: eventLoop) {
-            try log.digests(policy: place.policy, partPower: ring.partPower, partitions: partitions)
-        }.flatMap { [self] digests in
-            if surveys[place]?.isValid(partPower: ring.partPower, now: eventLoop.now) != true {
-                surveys[place] = TombstoneSurvey(partPower: ring.partPower, now: eventLoop.now)
+        guard let (listed, unknown) = surveys[place]?.plan(partitions, before: before) else {
+            return eventLoop.makeSucceededVoidFuture()
+        }
+        let pages = listed.parts(of: ReclaimTombstones.maximumTombstones)
+        let given = BoundedTasks.run(pages.count, width: 1, on: eventLoop) { [self] in
+            give(pages[$0], place.policy, ring)
+        }
+        guard !unknown.isEmpty else { return given }
+        return given.flatMap { [self] in
+            log.workers.run(on: eventLoop) {
+                let digests = try log.digests(policy: place.policy, partPower: ring.partPower, partitions: unknown)
+                return zip(unknown, digests).filter { $0.1 != 0 }.map(\.0)
             }
-            let due = zip(partitions, digests).filter { surveys[place]?.needsWalk($0, digest: $1, before: before) ?? true }
-            guard !due.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
-            return reclaim(place, log, ring, due.map(\.0), before: before, from: HashRange.all.first).map { [self] oldest in
-                for (partition, digest) in due { surveys[place]?.note(partition, digest: digest, oldest: oldest[partition]) }
-            }
-        }.recover { _ in }
+        }.flatMap { [self] used in
+            walkedPartitions += used.count
+            return walk(place, log, ring, used, before: before, from: HashRange.all.first)
+        }.recover { [self] _ in surveys[place] = nil }
     }
 
-    /// Returns the time of the oldest tombstone that each partition had.
-    private func reclaim(
+    private func walk(
         _ place: Place, _ log: DeviceLog, _ ring: Ring, _ partitions: [UInt32], before: Timestamp, from first: PathHash
-    ) -> EventLoopFuture<[UInt32: Timestamp]> {
-        let walk = log.workers.run(on: eventLoop) {
-            try TombstonePage(log, place.policy, ring.partPower, partitions, before: before, from: first)
-        }
-        return walk.flatMap { [self] page in
-            give(page.due, place.policy, ring).flatMap { [self] in
-                guard let next = page.next else { return eventLoop.makeSucceededFuture(page.oldest) }
-                return reclaim(place, log, ring, partitions, before: before, from: next)
-                    .map { $0.merging(page.oldest, uniquingKeysWith: min) }
+    ) -> EventLoopFuture<Void> {
+        log.workers.run(on: eventLoop) {
+            try TombstonePage(log, place.policy, ring.partPower, partitions, from: first)
+        }.flatMap { [self] page in
+            for tombstone in page.tombstones { surveys[place]?.note(tombstone.hash, deletedAt: tombstone.timestamp) }
+            return give(page.tombstones.filter { $0.timestamp < before }, place.policy, ring).flatMap { [self] in
+                guard let next = page.next else { return eventLoop.makeSucceededVoidFuture() }
+                return walk(place, log, ring, partitions, before: before, from: next)
             }
         }
     }
@@ -121,59 +141,65 @@ final class TombstoneReclaim: @unchecked Sendable {
     }
 }
 
-/// What the last walks found in the partitions of one key space. It holds while a partition has the same digest. No I/O.
+/// The tombstones in the partitions of one key space that have been walked, kept up to date from the journal. No I/O.
 struct TombstoneSurvey {
-    /// After this time all partitions are walked again, in case one changed during its walk and then changed back.
-    static let lifetime = TimeAmount.hours(24)
-    private static let maxPartitions = 65_536
+    let partPower: Int
+    private let maxListed: Int
+    private var listed: [PathHash: Timestamp] = [:]
+    /// For each walked partition, the oldest tombstone for which the list had no room.
+    private var oldestUnlisted: [UInt32: Timestamp] = [:]
 
-    private let partPower: Int
-    private let end: NIODeadline
-    private var walked: [UInt32: (digest: UInt64, oldest: Timestamp?)] = [:]
+    private static let noTombstone = Timestamp(rawValue: .max)
 
-    init(partPower: Int, now: NIODeadline) {
+    init(partPower: Int, maxListed: Int) {
         self.partPower = partPower
-        end = now + Self.lifetime
+        self.maxListed = maxListed
     }
 
-    func isValid(partPower: Int, now: NIODeadline) -> Bool { partPower == self.partPower && now < end }
-
-    /// Whether a partition may have a tombstone from before that time.
-    func needsWalk(_ partition: UInt32, digest: UInt64, before: Timestamp) -> Bool {
-        guard let known = walked[partition], known.digest == digest else { return digest != 0 }
-        return known.oldest.map { $0 < before } ?? false
+    /// - Parameter timestamp: `nil` if the key has no tombstone any more.
+    mutating func note(_ hash: PathHash, deletedAt timestamp: Timestamp?) {
+        let partition = UInt32(hash.partition(partPower: partPower))
+        guard let oldest = oldestUnlisted[partition] else { return }
+        listed[hash] = nil
+        guard let timestamp else { return }
+        if listed.count < maxListed {
+            listed[hash] = timestamp
+        } else {
+            oldestUnlisted[partition] = min(oldest, timestamp)
+        }
     }
 
-    /// - Parameter digest: from before the walk.
-    mutating func note(_ partition: UInt32, digest: UInt64, oldest: Timestamp?) {
-        if walked.count < Self.maxPartitions || walked[partition] != nil { walked[partition] = (digest, oldest) }
+    /// Returns the tombstones from before a time, and the partitions that may have others. The caller has to walk those
+    /// and note their tombstones, or drop the survey.
+    mutating func plan(
+        _ partitions: [UInt32], before: Timestamp
+    ) -> (listed: [ReclaimTombstones.Tombstone], unknown: [UInt32]) {
+        let unknown = partitions.filter { partition in oldestUnlisted[partition].map { $0 < before } ?? true }
+        for partition in unknown { oldestUnlisted[partition] = Self.noTombstone }
+        let known = Set(partitions).subtracting(unknown)
+        let due = listed.filter { $0.value < before && known.contains(UInt32($0.key.partition(partPower: partPower))) }
+        return (due.sorted { $0.key < $1.key }.map { .init(hash: $0.key, timestamp: $0.value) }, unknown)
     }
 }
 
 /// One step of a walk through the tombstones of some partitions.
 private struct TombstonePage {
-    var due: [ReclaimTombstones.Tombstone] = []
-    /// By partition, of all tombstones that the step has passed.
-    var oldest: [UInt32: Timestamp] = [:]
+    var tombstones: [ReclaimTombstones.Tombstone] = []
     /// Where the next step begins; `nil` after the last.
     var next: PathHash?
 
     /// Blocks.
     init(
-        _ log: DeviceLog, _ policy: UInt8, _ partPower: Int, _ partitions: [UInt32], before: Timestamp,
-        from first: PathHash
+        _ log: DeviceLog, _ policy: UInt8, _ partPower: Int, _ partitions: [UInt32], from first: PathHash
     ) throws(DeviceLogError) {
         let ranges = HashRange.of(partitions, partPower: partPower, from: first)
         try log.versions(policy: policy, in: ranges) { key, version in
-            guard due.count < ReclaimTombstones.maximumTombstones else {
+            guard tombstones.count < ReclaimTombstones.maximumTombstones else {
                 next = key.hash
                 return false
             }
             guard version.kind == .tombstone else { return true }
-            let timestamp = Timestamp(rawValue: version.timestamp)
-            let partition = UInt32(key.hash.partition(partPower: partPower))
-            oldest[partition] = min(oldest[partition] ?? timestamp, timestamp)
-            if timestamp < before { due.append(ReclaimTombstones.Tombstone(hash: key.hash, timestamp: timestamp)) }
+            tombstones.append(.init(hash: key.hash, timestamp: Timestamp(rawValue: version.timestamp)))
             return true
         }
     }

@@ -9,16 +9,24 @@ struct VersionDifference: Equatable {
     var unreadable: [PathHash] = []
     /// Own damaged copies. What is wanted in their place may not replace them: metadata of an older body is newer by its time alone.
     var damaged: [PathHash] = []
+    /// All keys under which the two have not the same, whichever is better.
+    var differing: [PathHash] = []
 
     /// - Parameters:
     ///   - own, other: in the order of their hashes, all of the same partitions.
     init(own: [ReplicaVersion], other: [ReplicaVersion]) {
         var index = 0
         for theirs in other {
-            while index < own.count, own[index].hash < theirs.hash { index += 1 }
+            while index < own.count, own[index].hash < theirs.hash {
+                differing.append(own[index].hash)
+                index += 1
+            }
             let ours = index < own.count && own[index].hash == theirs.hash ? own[index] : nil
             if ours.map({ Self.isBetter(theirs, than: $0) }) ?? true { want(theirs) }
+            if ours != theirs { differing.append(theirs.hash) }
+            if ours != nil { index += 1 }
         }
+        differing += own[index...].map(\.hash)
         damaged = own.filter { $0.kind == .quarantined }.map(\.hash)
     }
 

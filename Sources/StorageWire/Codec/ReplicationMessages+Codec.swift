@@ -20,6 +20,7 @@ extension ReplicationRequest {
         case reclaimRows = 15
         case walk = 16
         case shard = 17
+        case journal = 70
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -51,6 +52,10 @@ extension ReplicationRequest {
             buffer.writeMultipleIntegers(Kind.walk.rawValue, query.device, query.policy, query.partPower)
             buffer.write(query.partitions)
             buffer.writeInteger(query.position)
+        case .journal(let query):
+            buffer.writeMultipleIntegers(Kind.journal.rawValue, query.device, query.policy, query.partPower)
+            buffer.write(query.partitions)
+            query.step.encode(into: &buffer)
         case .passes: buffer.writeInteger(Kind.passes.rawValue)
         case .reclaim(let reclaim):
             buffer.writeMultipleIntegers(Kind.reclaim.rawValue, reclaim.device, reclaim.policy)
@@ -130,6 +135,11 @@ extension ReplicationRequest {
                 WalkQuery(
                     device: try reader.integer(), policy: try reader.integer(), partPower: try reader.partPower(),
                     partitions: try reader.partitions(), position: try reader.integer()))
+        case .journal:
+            self = .journal(
+                JournalQuery(
+                    device: try reader.integer(), policy: try reader.integer(), partPower: try reader.partPower(),
+                    partitions: try reader.partitions(), step: try JournalQuery.Step(from: &reader)))
         case .passes: self = .passes
         case .reclaim:
             var reclaim = ReclaimTombstones(
@@ -176,14 +186,23 @@ extension ReplicationReply {
         case passes = 7
         case reclaimed = 8
         case walked = 9
+        case opened = 70
+        case changedKeys = 71
     }
 
     func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .digests(let digests):
             buffer.writeInteger(Kind.digests.rawValue)
-            buffer.writeInteger(UInt32(digests.count))
-            for digest in digests { buffer.writeInteger(digest) }
+            buffer.write(digests: digests)
+        case .opened(let opened):
+            buffer.writeMultipleIntegers(Kind.opened.rawValue, opened.position)
+            buffer.write(position: opened.start)
+            buffer.write(digests: opened.digests)
+        case .changedKeys(let cells, let hashes):
+            buffer.writeInteger(Kind.changedKeys.rawValue)
+            buffer.write(cells)
+            buffer.write(hashes)
         case .versions(let page):
             buffer.writeInteger(Kind.versions.rawValue)
             buffer.write(page.isWhole)
@@ -233,12 +252,15 @@ extension ReplicationReply {
         let number = try reader.integer(UInt8.self)
         guard let kind = Kind(rawValue: number) else { throw .malformed("replication reply \(number)") }
         switch kind {
-        case .digests:
-            let count = try reader.elements(atMost: DigestQuery.maximumPartitions, size: 8)
-            var digests: [UInt64] = []
-            digests.reserveCapacity(count)
-            for _ in 0..<count { digests.append(try reader.integer()) }
-            self = .digests(digests)
+        case .digests: self = .digests(try reader.digests(atMost: DigestQuery.maximumPartitions))
+        case .opened:
+            let (position, start) = (try reader.integer(UInt64.self), try reader.journalPosition())
+            let digests = try reader.digests(atMost: DigestQuery.maximumPartitions)
+            self = .opened(JournalDigests(digests: digests, position: position, start: start))
+        case .changedKeys:
+            self = .changedKeys(
+                cells: try reader.partitions(atMost: JournalQuery.maxCells),
+                try reader.hashes(atMost: JournalQuery.maxChangedKeys))
         case .versions: self = .versions(try reader.versionPage())
         case .walked:
             let next = try reader.integer(UInt64.self)
@@ -284,6 +306,43 @@ extension ReplicationReply {
                 page.chunks.append(RowChunk(last: try reader.shortBytes(), digest: try reader.integer()))
             }
             self = .rows(page)
+        }
+    }
+}
+
+extension JournalQuery.Step {
+    private enum Kind: UInt8 {
+        case open = 1
+        case sketch = 2
+        case lookUp = 3
+    }
+
+    fileprivate func encode(into buffer: inout ByteBuffer) {
+        switch self {
+        case .open(let reader, let cursor):
+            buffer.writeMultipleIntegers(Kind.open.rawValue, reader)
+            buffer.write(position: cursor)
+        case .sketch(let positions, let cells):
+            buffer.writeMultipleIntegers(Kind.sketch.rawValue, positions.lowerBound, positions.upperBound)
+            buffer.write(digests: cells)
+        case .lookUp(let hashes, let position):
+            buffer.writeMultipleIntegers(Kind.lookUp.rawValue, position)
+            buffer.write(hashes)
+        }
+    }
+
+    fileprivate init(from reader: inout WireReader) throws(WireError) {
+        let number = try reader.integer(UInt8.self)
+        guard let kind = Kind(rawValue: number) else { throw .unsupported("journal step \(number)") }
+        switch kind {
+        case .open: self = .open(reader: try reader.integer(), cursor: try reader.journalPosition())
+        case .sketch:
+            let (start, end) = (try reader.integer(UInt64.self), try reader.integer(UInt64.self))
+            guard start <= end else { throw .malformed("journal positions out of order") }
+            self = .sketch(start..<end, cells: try reader.digests(atMost: JournalQuery.maxCells))
+        case .lookUp:
+            let position = try reader.integer(UInt64.self)
+            self = .lookUp(try reader.hashes(atMost: JournalQuery.maxLookups), position: position)
         }
     }
 }
@@ -365,6 +424,16 @@ extension ByteBuffer {
         for partition in partitions { writeInteger(partition) }
     }
 
+    fileprivate mutating func write(digests: [UInt64]) {
+        writeInteger(UInt32(digests.count))
+        for digest in digests { writeInteger(digest) }
+    }
+
+    fileprivate mutating func write(position: UInt64?) {
+        write(position != nil)
+        if let position { writeInteger(position) }
+    }
+
     fileprivate mutating func write(_ hashes: [PathHash]) {
         writeInteger(UInt32(hashes.count))
         for hash in hashes { write(hash) }
@@ -389,8 +458,23 @@ extension WireReader {
         return power
     }
 
-    fileprivate mutating func partitions() throws(WireError) -> [UInt32] {
-        let count = try elements(atMost: DigestQuery.maximumPartitions, size: 4)
+    fileprivate mutating func digests(atMost limit: Int) throws(WireError) -> [UInt64] {
+        let count = try elements(atMost: limit, size: 8)
+        var digests: [UInt64] = []
+        digests.reserveCapacity(count)
+        for _ in 0..<count { digests.append(try integer()) }
+        return digests
+    }
+
+    fileprivate mutating func journalPosition() throws(WireError) -> UInt64? {
+        guard try flag() else { return nil }
+        return try integer(UInt64.self)
+    }
+
+    fileprivate mutating func partitions(atMost limit: Int = DigestQuery.maximumPartitions) throws(WireError)
+        -> [UInt32]
+    {
+        let count = try elements(atMost: limit, size: 4)
         var partitions: [UInt32] = []
         partitions.reserveCapacity(count)
         for _ in 0..<count { partitions.append(try integer()) }

@@ -24,6 +24,7 @@ package enum ReplicationRequest: Equatable, Sendable {
     case head(TableAddress)
     case list(ListTable)
     case walk(WalkQuery)
+    case journal(JournalQuery)
     case shard(ShardRequest)
 }
 
@@ -43,6 +44,9 @@ package enum ReplicationReply: Equatable, Sendable {
     case rows(RowDigestPage)
     /// Objects in the order of the log, and the position of the next page; 0 at the end.
     case walked([ReplicaVersion], next: UInt64)
+    case opened(JournalDigests)
+    /// The cells in which two sketches differ, and the keys that the device has changed in them.
+    case changedKeys(cells: [UInt32], [PathHash])
 }
 
 /// Asks for the objects of some partitions in the order in which a device has them on its disk.

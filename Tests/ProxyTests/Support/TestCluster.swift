@@ -333,7 +333,7 @@ private final class BothServers: StorageHandler {
             .readRange, .linkObject,
             .reserveObject, .verifyObject, .replication(.digests), .replication(.versions), .replication(.fetch),
             .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
-            .replication(.walk):
+            .replication(.walk), .replication(.journal):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,
