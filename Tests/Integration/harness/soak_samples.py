@@ -8,6 +8,7 @@ import pathlib
 import re
 import threading
 import time
+from typing import Any
 
 from harness import levelling
 
@@ -15,6 +16,11 @@ from harness import levelling
 SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk, MiB": 32, "node files, MiB": 8}
 # The disk without its garbage, which tells a leak from compaction that is behind.
 SLACK["data, MiB"] = SLACK["disk, MiB"]
+# Resident and allocated memory, each without the caches. Growth of the second is a leak.
+SLACK["uncached, MiB"], SLACK["allocated, MiB"] = 0, 4
+# They show where the memory is, and are not judged.
+SHOWN = ("kept, MiB", "cached, MiB")
+RESET_BY_RESTART = ("memory, MiB", "uncached, MiB", "allocated, MiB", "open files", "threads")
 
 
 def of_process(process):
@@ -44,10 +50,25 @@ def own_processes(node):
     return count
 
 
+def memory_of(node: Any) -> dict[str, float]:
+    resident = node.metric("process_resident_memory_bytes") / 2**20
+    allocated, kept, cached = (
+        node.metric(f"ringfort_memory_{kind}_bytes") / 2**20 for kind in ("allocated", "kept", "cached")
+    )
+    return {
+        "uncached, MiB": resident - cached,
+        "allocated, MiB": allocated - cached,
+        "kept, MiB": kept,
+        "cached, MiB": cached,
+    }
+
+
 def of_node(node):
     garbage, disk = int(node.metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
     used = (disk.f_blocks - disk.f_bfree) * disk.f_frsize
-    return of_process(node) | {
+    return {
+        **of_process(node),
+        **memory_of(node),
         "processes": own_processes(node),
         "disk, MiB": used >> 20,
         "data, MiB": (used - garbage) >> 20,
@@ -92,7 +113,7 @@ class Sampler(threading.Thread):
         node = next((node for node in self.nodes if node.name == name), None)
         if node and node.may_wipe and resource in ("disk, MiB", "data, MiB"):
             return "wiped"
-        if node and node.may_restart and resource in ("memory, MiB", "open files", "threads"):
+        if node and node.may_restart and resource in RESET_BY_RESTART:
             return "restarted"
         return None
 
@@ -101,11 +122,13 @@ class Sampler(threading.Thread):
         lines, growing = [row("", "median of quarter", (1, 2, 3, 4, "limit"), "")], []
         names = [*(node.name for node in self.nodes), *self.processes]
         for name in names:
-            for resource in list(SLACK)[: 3 if name in self.processes else None]:
-                trend = levelling.trend(self.series[name, resource], seconds, SLACK[resource])
+            for resource in [*SLACK, *SHOWN][: 3 if name in self.processes else None]:
+                trend = levelling.trend(self.series[name, resource], seconds, SLACK.get(resource, 0))
+                if resource == "uncached, MiB":
+                    trend = levelling.Plateau(trend.medians)
                 if reason := self.reset_by(name, resource):
                     limit, verdict = None, f"not judged: {reason}"
-                elif not is_judged:
+                elif not is_judged or resource in SHOWN:
                     limit, verdict = None, "not judged"
                 elif trend.is_level:
                     limit, verdict = trend.limit, "level"
