@@ -152,8 +152,7 @@ package final class StorageServices: Sendable {
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
         replicator = ObjectReplicator(
-            server: objects, eventLoop: background.group.next(),
-            fetchLoops: surroundings.background.map { Array($0.makeIterator()) } ?? [],
+            server: objects, eventLoop: background.group.next(), fetchLoops: Array(background.group.makeIterator()),
             usesJournals: { rings.now.formats >= .release1Point1 }, logger: logger, interval: times.interval,
             reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version },
