@@ -18,13 +18,19 @@ package final class KnownSigners {
         let needsIdentityService: Bool
         let isGuessable: Bool
         let user: Requester.User
-        /// In seconds. Roles from the identity service can expire without a new revision, so they are soon checked again.
+        /// In seconds. A session, its parent key and roles from the identity service can expire without a new revision,
+        /// so they are remembered only for the second in which they were checked.
         let expiry: UInt64
+        /// Of a session. Each request has to bring it.
+        let token: [UInt8]?
 
+        /// - Parameter now: before the signer was checked.
         init(_ line: Line, _ revisions: Revisions, _ user: Requester.User, now: UInt64) {
-            expiry = user.signer?.isOfIdentityService == true ? now + 1 : user.signer?.keyTerms?.expiry ?? .max
+            token = user.signer?.token
+            let isBrief = user.signer?.isOfIdentityService == true || user.signer?.session != nil
+            expiry = isBrief ? now + 1 : user.signer?.keyTerms?.expiry ?? .max
             self.line = line
-            needsIdentityService = user.signer?.isOfProject ?? true
+            needsIdentityService = user.signer?.needsIdentityService ?? true
             revision = needsIdentityService ? revisions.all : revisions.file
             isGuessable = user.signer?.isGuessable ?? false
             self.user = user
@@ -32,6 +38,13 @@ package final class KnownSigners {
 
         func isCurrent(in users: UserDirectory, now: UInt64) -> Bool {
             now < expiry && revision == (needsIdentityService ? users.revision(now: now) : users.fileRevision(now: now))
+        }
+
+        /// Whether a request has the token of the session, if this is one.
+        func hasToken(in head: RequestHead) -> Bool {
+            guard let token else { return true }
+            guard let sent = head.first("x-amz-security-token") else { return false }
+            return token.withUnsafeBytes { token in sent.withUnsafeBytes { equalInConstantTime(token, $0) } }
         }
 
         /// A match here would tell a guesser who has to wait that the guess is right.
@@ -60,15 +73,12 @@ package final class KnownSigners {
         }
         guard let signature else { return .anonymous }
         let token = head.value(of: "x-amz-security-token") ?? parameters.all(from: "x-amz-security-token").first?.value
-        // Sessions are not remembered.
-        guard token?.isEmpty ?? true else {
-            return try Requester(verifying: signature, token: token, from: exchange, gateway)
-        }
         let now = gateway.now()
         let revisions = (gateway.users.fileRevision(now: now), gateway.users.revision(now: now))
         let requester = try Requester(
-            verifying: signature, token: token, from: exchange, gateway, acceptsRecovery: !signature.isPresigned)
-        remember(requester, head, gateway, revisions: revisions)
+            verifying: signature, token: token, from: exchange, gateway,
+            acceptsRecovery: !signature.isPresigned && token?.isEmpty ?? true)
+        remember(requester, head, gateway, revisions: revisions, now: now)
         return requester
     }
 
@@ -81,7 +91,8 @@ package final class KnownSigners {
                 let end = value.count - SignedLine.signatureLength
                 let line = UnsafeRawBufferPointer(rebasing: value[..<end])
                 guard let entry = entries[place(of: line)], Self.isSame(entry.line.text, line),
-                    entry.isCurrent(in: gateway.users, now: now), !entry.needsThrottle(gateway)
+                    entry.isCurrent(in: gateway.users, now: now), !entry.needsThrottle(gateway),
+                    entry.hasToken(in: head)
                 else { return nil }
                 return head.withMethod { method in
                     head.withPathAndQuery { path in
@@ -120,14 +131,19 @@ package final class KnownSigners {
 
     /// To be told of each signer that was found out in another way.
     ///
-    /// - Parameter revisions: of the users before they were asked.
-    private func remember(_ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revisions: Revisions) {
+    /// - Parameter revisions: of the users before they were asked, at `now`.
+    private func remember(
+        _ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revisions: Revisions, now: UInt64
+    ) {
         guard let signed = requester.signature?.whole, let user = requester.user, let signer = user.signer,
-            signer.session == nil, !signer.isRecovery,
+            !signer.isRecovery,
             // Another node has to be asked again and again whether they still exist.
             !signer.isOfIdentityService || gateway.users.distantIdentity == nil
         else { return }
-        let now = gateway.now()
+        if signer.session != nil {
+            let asksAnotherNode = signer.needsIdentityService && gateway.users.distantIdentity != nil
+            guard !signed.signature.isPresigned, !asksAnotherNode else { return }
+        }
         if signed.signature.isPresigned {
             return head.withPathAndQuery { target in
                 guard let query = PresignedQuery(target: target) else { return }
@@ -161,4 +177,9 @@ package final class KnownSigners {
         }
         return Int(hash % UInt64(entries.count))
     }
+}
+
+extension Signer {
+    /// Whether a change in the identity service can end their rights.
+    fileprivate var needsIdentityService: Bool { isOfProject || session?.origin?.needsIdentityService == true }
 }

@@ -43,7 +43,7 @@ struct CanonicalRequest {
     }
 
     /// Appends the line of the path and that of the query. False if any of it is other than it came.
-    private static func append(
+    static func append(
         _ path: ArraySlice<UInt8>, _ query: QueryFields, isNormalized: Bool, to text: inout [UInt8]
     ) -> Bool {
         guard isNormalized else {

@@ -61,8 +61,7 @@ package final class SignedLine {
         method: UnsafeRawBufferPointer, path: UnsafeRawBufferPointer, provided: UnsafeRawBufferPointer, now: UInt64,
         fields: ((_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Void) -> Void
     ) -> PayloadPromise? {
-        guard Self.isPlain(path: path) else { return nil }
-        return withUnsafeTemporaryAllocation(of: UnsafeRawBufferPointer?.self, capacity: names.count) { values in
+        withUnsafeTemporaryAllocation(of: UnsafeRawBufferPointer?.self, capacity: names.count) { values in
             values.initialize(repeating: nil)
             guard collect(fields, into: values), let date = values[dateIndex], let promised = values[payloadIndex],
                 let time = signer.seconds(date), (time - Int64(clamping: now)).magnitude <= SigningTime.allowedSkew,
@@ -101,8 +100,7 @@ package final class SignedLine {
         request.removeAll(keepingCapacity: true)
         request.append(contentsOf: method)
         request.append(10)
-        request.append(contentsOf: path)
-        request.append(10)
+        guard write(target: path) else { return false }
         request.append(10)
         return signedHeaders.withUnsafeBytes { signed in
             for (index, name) in names.enumerated() {
@@ -118,6 +116,27 @@ package final class SignedLine {
             request.append(contentsOf: promised)
             return true
         }
+    }
+
+    /// Writes the lines of the path and of the query. False if the query may have a signature or a token of its own.
+    private func write(target: UnsafeRawBufferPointer) -> Bool {
+        guard !Self.isPlain(path: target) else {
+            request.append(contentsOf: target)
+            request.append(10)
+            return true
+        }
+        let bytes = Array(target)
+        let end = bytes.firstIndex(of: UInt8(ascii: "?")) ?? bytes.count
+        let query = QueryFields(bytes[end...].dropFirst())
+        guard query.fields.allSatisfy({ Self.isOrdinary(parameter: $0.name) }) else { return false }
+        _ = CanonicalRequest.append(bytes[..<end], query, isNormalized: true, to: &request)
+        return true
+    }
+
+    /// The parameters of signatures and tokens begin with a capital letter or with `x-amz-`, perhaps escaped.
+    private static func isOrdinary(parameter name: ArraySlice<UInt8>) -> Bool {
+        guard let first = name.first, first &- 97 < 26 else { return false }
+        return name.withUnsafeBytes { isPlain(path: $0) && !isSame($0.prefix(6), "x-amz-") }
     }
 
     /// Of no bytes, which most requests have.

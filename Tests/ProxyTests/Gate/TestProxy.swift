@@ -204,6 +204,7 @@ final class TestProxy: Sendable {
             // Unchecked: other threads only look whether `request` is `nil`.
             var records: [AuditRecord] = []
             var route: String?
+            var isSignerKnown = false
             var closed: EventLoopFuture<Void>?
             weak var request: ProxyRequest?
         }
@@ -238,6 +239,7 @@ private final class ObservedRouter: HTTPApplication {
         var seen = observer.state.withLock { $0 }
         let request = handler as? ProxyRequest
         (seen.request, seen.route) = (request, request?.call.routeName)
+        seen.isSignerKnown = request?.requester.signature.map { $0.whole == nil } ?? false
         observer.state.withLock { [seen] in $0 = seen }
         return handler
     }

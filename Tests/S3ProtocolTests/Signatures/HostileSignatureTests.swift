@@ -83,6 +83,26 @@ import Testing
         #expect(accepted > 20, "seed \(seed)")
     }
 
+    @Test(arguments: [
+        ("/b/k?x-id=GetObject", true), ("/b/k?uploadId=a%2Fb&partNumber=1", true), ("/b/a%20b?tagging", true),
+        ("/b/k?X-Amz-Signature=0", false), ("/b/k?Signature=0", false), ("/b/k?x-AMZ-security-token=0", false),
+        ("/b/k?x%2Damz-security-token=0", false),
+    ])
+    func knownLinesTakeQueriesWithoutCredentials(target: String, isAccepted: Bool) throws {
+        func signed(_ target: String) -> RequestText {
+            let signer = RequestSigner(accessKey: Array("AKID".utf8), secretKey: Self.secret, region: "us-east-1")
+            let headers = signer.sign(
+                method: "GET", target: Array(target.utf8), headers: [(Array("host".utf8), Array("store".utf8))],
+                now: Int64(Self.now))
+            return Self.text([Array("GET \(target)".utf8)] + headers.map { $0.name + [UInt8(ascii: ":")] + $0.value })
+        }
+        let first = signed("/b/k")
+        let signature = try #require(try first.signature(now: Self.now))
+        let authorization = Array(try #require(first.request.first("authorization")))
+        let line = try #require(SignedLine(authorization, signature, secret: Self.secret, keys: SigningKeys(places: 2)))
+        #expect((signed(target).payload(by: line, now: Self.now) != nil) == isAccepted)
+    }
+
     private static func text(_ lines: [[UInt8]]) -> RequestText {
         RequestText(lines.map { String(decoding: $0, as: UTF8.self) }.joined(separator: "\n"))
     }

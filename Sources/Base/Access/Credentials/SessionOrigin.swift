@@ -32,5 +32,5 @@ package struct SessionOrigin: Equatable, Sendable {
     }
 
     /// Whether the key that asked is one of the identity service.
-    var needsIdentityService: Bool { maker?.holder.flatMap { CredentialChain.Prefix.user.rest(of: $0) } != nil }
+    package var needsIdentityService: Bool { maker?.holder.flatMap { CredentialChain.Prefix.user.rest(of: $0) } != nil }
 }
