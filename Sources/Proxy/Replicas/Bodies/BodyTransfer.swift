@@ -11,8 +11,8 @@ package final class BodyTransfer: BodyStream {
     private var received: Int64
     private let end: Int64
     private var window: Int64
-    /// Takes the bytes that have arrived, and returns the new window.
-    private var resize: ((Int) -> Int)?
+    private var growth: Growth?
+    private var meter = DeliveryMeter()
     private let request: (ReadBody) -> Void
     private let switchSource: () -> Bool
     private var onChunk: ((ByteBuffer) -> Void)?
@@ -20,6 +20,12 @@ package final class BodyTransfer: BodyStream {
     private var isPaused = false
     private var isWaitingForSource = false
     private var isRequesting = false
+
+    private struct Growth {
+        let window: DownloadWindow
+        let now: () -> NIODeadline
+        let distance: () -> NodeDistance
+    }
 
     package init(
         range: Range<Int64>, window: Int, piece: Int = 512 << 10, request: @escaping (ReadBody) -> Void,
@@ -36,14 +42,22 @@ package final class BodyTransfer: BodyStream {
         self.onEnd = onEnd
     }
 
-    /// Lets the window grow while the source is far. Call it before `resume`.
+    /// Lets the window grow while the source is far, or its delay limits the rate. Call it before `resume`.
     ///
     /// - Parameter distance: of the current source.
     func growWindow(
         on loop: ReplicaLoop, maxPieces: Int = DownloadWindow.maxPieces, distance: @escaping () -> NodeDistance
     ) {
-        let growing = DownloadWindow(Int(window), limit: maxPieces * Int(piece), budget: loop.windowBudget)
-        resize = { [eventLoop = loop.eventLoop] in growing.advance(by: $0, from: distance(), now: eventLoop.now) }
+        let growing = DownloadWindow(
+            Int(window), limit: maxPieces * Int(piece), budget: loop.windowBudget,
+            reserve: loop.limits.farWindowMemory / 2)
+        growWindow(growing, now: { [eventLoop = loop.eventLoop] in eventLoop.now }, distance: distance)
+    }
+
+    func growWindow(
+        _ window: DownloadWindow, now: @escaping () -> NIODeadline, distance: @escaping () -> NodeDistance
+    ) {
+        growth = Growth(window: window, now: now, distance: distance)
     }
 
     /// Whoever has the beginning of a body has the whole.
@@ -59,7 +73,7 @@ package final class BodyTransfer: BodyStream {
     package func cancel() {
         onChunk = nil
         onEnd = nil
-        resize = nil
+        growth = nil
     }
 
     package func received(_ bytes: ByteBuffer) { advance(by: bytes.readableBytes, bytes) }
@@ -68,7 +82,12 @@ package final class BodyTransfer: BodyStream {
     func advance(by count: Int, _ bytes: ByteBuffer? = nil) {
         guard onEnd != nil, !isWaitingForSource else { return }
         received += Int64(count)
-        if let resize { window = Int64(resize(count)) }
+        if let growth {
+            let now = growth.now()
+            meter.noteArrival(upTo: received, now: now)
+            let measured = meter.wantedWindow
+            window = Int64(growth.window.advance(by: count, from: growth.distance(), measured: measured, now: now))
+        }
         if let bytes { onChunk?(bytes) }
         if received >= end { finish(true) } else { requestMore() }
     }
@@ -83,6 +102,7 @@ package final class BodyTransfer: BodyStream {
         guard onEnd != nil, isWaitingForSource else { return }
         isWaitingForSource = false
         next = received
+        meter = DeliveryMeter()
         requestMore()
     }
 
@@ -95,6 +115,7 @@ package final class BodyTransfer: BodyStream {
             let length = min(end, (next / piece + 1) * piece) - next
             let offset = next
             next += length
+            if let growth { meter.noteRequest(upTo: next, now: growth.now()) }
             request(ReadBody(offset: offset, length: Int(length)))
         }
         isRequesting = false
