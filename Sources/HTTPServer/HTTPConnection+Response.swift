@@ -353,7 +353,7 @@ extension HTTPConnection {
 
 extension HTTPConnection {
     func prepareDirectWrite() -> Bool {
-        guard response.isStarted, response.encoder.isLengthDelimited, loop.configuration.encryption == nil else { return false }
+        guard response.isStarted, response.encoder.isLengthDelimited else { return false }
         if context?.channel.isWritable == true { flush() }
         guard let context, context.channel.isActive, exchange != nil else { return false }
         return output.buffer.readableBytes == 0 && times.pendingBytes(context.channel) == 0
@@ -362,7 +362,7 @@ extension HTTPConnection {
     func writeDirectly(count: Int, _ send: (CInt?) -> ByteBuffer?) {
         guard let context, response.encoder.piece(count) == .plain else { return cut(.writeStalled) }
         output.socket = output.socket ?? (try? context.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 })
-        guard let rest = send(output.socket) else { return cut(.writeStalled) }
+        guard let rest = send(loop.configuration.encryption == nil ? output.socket : nil) else { return cut(.writeStalled) }
         output.handedOver += count - rest.readableBytes
         output.directBytes += count
         if rest.readableBytes > 0 {

@@ -88,15 +88,19 @@ package final class HTTPExchange: @unchecked Sendable {
     /// Set if the request has ended before its response did.
     var disconnectReason: DisconnectReason?
 
+    /// Whether the connection has TLS.
+    package var hasTLS: Bool { active?.loop.configuration.encryption != nil }
+
     /// Sends what was written so far. Returns whether `writeDirectly` can follow.
     package func prepareDirectWrite() -> Bool { active?.prepareDirectWrite() ?? false }
 
-    /// Lets `send` write the next `count` bytes of the body to the socket itself, if it is given one. It returns what the
-    /// socket did not take, or `nil` to cut the connection.
+    /// Lets `send` write the next `count` bytes of the body to the socket itself, if it is given one. With TLS it
+    /// is not, and may pass them to the TLS handler. It returns the rest, or `nil` to cut the connection.
     package func writeDirectly(count: Int, _ send: (_ socket: CInt?) -> ByteBuffer?) {
         guard let active else { return }
         sentBytes &+= UInt64(count)
         active.writeDirectly(count: count, send)
+        active.account()
     }
 
     /// Ends the response. Less than the length that was told cuts the connection.

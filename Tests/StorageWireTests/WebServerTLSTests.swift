@@ -43,6 +43,28 @@ struct WebServerTLSTests {
         #expect(try client.read() == ByteBuffer(string: "answer"))
     }
 
+    @Test func bytesThatAreNoLongerIntactAreNotSent() throws {
+        let server = EmbeddedChannel()
+        let tls = try WebServerTLS(chain: Self.identity.chain, key: Self.identity.key)
+        try server.pipeline.syncOperations.addHandler(tls.handler())
+        try server.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
+        let body = (0..<40_000).map { UInt8(truncatingIfNeeded: $0) }
+        func send(isIntact: Bool) -> Bool {
+            body.withUnsafeBytes { WebServerTLS.send($0, on: server.pipeline) { isIntact } }
+        }
+        #expect(!send(isIntact: true), "before the handshake")
+
+        let client = TLSEngine(try #require(TLSContext(checksServers: false)), role: .client, host: "localhost")
+        while !(try client.shakeHands()) { try carry(client, server) }
+        try carry(client, server)
+        #expect(send(isIntact: true))
+        try carry(client, server)
+        #expect(try client.read() == ByteBuffer(bytes: body))
+
+        #expect(!send(isIntact: false))
+        #expect(try server.readOutbound(as: ByteBuffer.self) == nil)
+    }
+
     private func carry(_ client: TLSEngine, _ server: EmbeddedChannel) throws {
         if let bytes = client.takeOutput() { try server.writeInbound(bytes) }
         while let bytes = try server.readOutbound(as: ByteBuffer.self) { client.receive(bytes) }

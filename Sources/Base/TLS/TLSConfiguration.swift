@@ -35,6 +35,8 @@ package final class TLSConfiguration: @unchecked Sendable {
     package static func server(chain: [UInt8], key: [UInt8]) throws(TLSError) -> TLSConfiguration {
         let server = try TLSConfiguration(TLS_server_method())
         guard ssl_context_serve(server.pointer) == 1 else { throw TLSError("libssl does not have TLS 1.2") }
+        // libssl's default is two, and each costs a fifteenth of a handshake. A resumed session gets a new one.
+        SSL_CTX_set_num_tickets(server.pointer, 1)
         try server.useCertificates(chain)
         try server.useKey(key)
         return server

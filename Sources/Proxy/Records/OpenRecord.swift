@@ -87,13 +87,9 @@ package struct OpenRecord {
     ) -> any BodyStream {
         let source = read.reply ?? reply
         guard let cipher else { return read.pull(range, of: source, outlet: outlet, onChunk: onChunk, onEnd: onEnd) }
-        var offset = range.lowerBound
-        let decrypt = { (chunk: ByteBuffer) in
-            let bytes = cipher.applied(to: chunk, at: offset)
-            offset += Int64(chunk.readableBytes)
-            onChunk(bytes)
-        }
-        return read.pull(range, of: source, onChunk: decrypt, onEnd: onEnd)
+        let decryption = BodyDecryption(cipher, from: range.lowerBound, to: outlet as? any ResponseOutlet)
+        return read.pull(
+            range, of: source, outlet: decryption, onChunk: { onChunk(decryption.decrypt($0)) }, onEnd: onEnd)
     }
 
     /// The whole body, for one that is known to be short. `nil` if no replica delivers it.

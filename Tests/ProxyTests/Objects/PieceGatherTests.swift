@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import Testing
 
@@ -25,6 +26,24 @@ struct PieceGatherTests {
         }
         #expect(isAligned, "seed \(seed)")
         #expect(pieces.flatMap { [UInt8]($0.readableBytesView) } == sent, "seed \(seed)")
+    }
+
+    /// Otherwise each replica would copy the ciphertext before it writes it.
+    @Test func encryptedPiecesBeginAtAPageToo() throws {
+        let key = [UInt8](repeating: 7, count: 32)
+        let body = ByteBuffer(bytes: (0..<25_000).map { UInt8(truncatingIfNeeded: $0) })
+        var gather = PieceGather(size: 10_000, cipher: BodyCipher(key: key))
+        var (rest, pieces) = (body, [ByteBuffer]())
+        while rest.readableBytes > 0, let chunk = rest.readSlice(length: min(rest.readableBytes, 1_237)) {
+            gather.add(chunk) { pieces.append($0) }
+        }
+        if let last = gather.takeRest() { pieces.append(last) }
+        let misalignments = pieces.map { piece in
+            piece.withUnsafeReadableBytes { UInt(bitPattern: $0.baseAddress) % UInt(PieceGather.alignment) }
+        }
+        #expect(misalignments == [0, 0, 0])
+        let expected = try #require(BodyCipher(key: key)).applied(to: body, at: 0)
+        #expect(expected != body && pieces.flatMap { Array($0.readableBytesView) } == Array(expected.readableBytesView))
     }
 
     @Test func memoryThatNobodyHoldsIsUsedAgain() {

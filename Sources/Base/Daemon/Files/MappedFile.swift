@@ -84,7 +84,7 @@ package struct CachedBytes {
 
 /// A connection that can take bytes straight from the page cache.
 package protocol CachedBytesOutlet: AnyObject, Sendable {
-    /// Whether `send` would work now: the connection is not encrypted, and nothing waits to be sent on it.
+    /// Whether `send` would work now: the connection can take such bytes, and nothing waits to be sent on it.
     func prepareToSend() -> Bool
     /// Takes all the bytes. What the socket has no room for is copied.
     func send(_ bytes: CachedBytes)

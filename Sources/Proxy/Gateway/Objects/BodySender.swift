@@ -1,6 +1,7 @@
 package import Daemon
 package import HTTPServer
-import NIOCore
+package import NIOCore
+import StorageWire
 
 /// Sends a body that is put together from bytes at hand and ranges of an object, at the pace of the client.
 final class BodySender {
@@ -118,13 +119,20 @@ final class BodySender {
     }
 }
 
-extension HTTPExchange: CachedBytesOutlet {
+extension HTTPExchange: ResponseOutlet {
     package func prepareToSend() -> Bool { prepareDirectWrite() }
 
     package func send(_ bytes: CachedBytes) {
         writeDirectly(count: bytes.bytes.count) { socket in
+            if hasTLS, let pipeline {
+                return WebServerTLS.send(bytes.bytes, on: pipeline) { bytes.isIntact } ? ByteBuffer() : nil
+            }
             let rest = ByteBuffer(bytes: socket.map(bytes.send) ?? bytes.bytes)
             return bytes.isIntact ? rest : nil
         }
+    }
+
+    package func send(_ plaintext: ByteBuffer, decryptedFrom bytes: CachedBytes) {
+        writeDirectly(count: plaintext.readableBytes) { _ in bytes.isIntact ? plaintext : nil }
     }
 }

@@ -9,6 +9,9 @@ extension ObjectPermit {
     /// Returns `nil` if the system has no random bytes.
     package func makeUploadID() -> [UInt8]? { try? ByteText.hex(loop.makeUploadID()) }
 
+    /// Returns `nil` if the system has no random bytes.
+    package func makeOpaqueETag() -> OpaqueETag? { try? OpaqueETag(loop.makeUploadID()) }
+
     /// Writes the record of a new upload, even if the client disconnects meanwhile.
     ///
     /// - Parameter encryption: of all its parts.

@@ -57,7 +57,7 @@ package final class ObjectWriter {
     package init(
         _ permit: ObjectPermit, plan: WritePlan? = nil, _ metadata: ObjectMetadata, length: Int64?,
         condition: WriteCondition? = nil, filter: (any BodyFilter)? = nil, timestamp: Timestamp? = nil,
-        digest: BodyDigest? = nil
+        digest: (any RunningMD5)? = nil
     ) async throws {
         self.permit = permit
         self.filter = filter

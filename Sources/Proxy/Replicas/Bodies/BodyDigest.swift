@@ -14,6 +14,18 @@ extension SeriesMD5: RunningMD5 {
     package func update(_ bytes: ByteBuffer) { bytes.withUnsafeReadableBytes { update($0) } }
 }
 
+/// Random bytes in place of a body's MD5, which is then not computed. Decision 106 says where that is allowed.
+package final class OpaqueETag: RunningMD5 {
+    private let bytes: [UInt8]
+
+    /// - Parameter bytes: 16, like an MD5.
+    init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+    package func update(_ bytes: ByteBuffer) {}
+
+    package func finish() -> [UInt8] { bytes }
+}
+
 /// A running MD5 over a body: the object's ETag.
 package final class BodyDigest: RunningMD5, @unchecked Sendable {
     // Unchecked: one user at a time. An upload hands it to one worker after another, never to two at once.

@@ -13,12 +13,15 @@ package protocol BodyStream: AnyObject {
 extension BodyCipher {
     func applied(to bytes: ByteBuffer, at offset: Int64) -> ByteBuffer {
         var result = ByteBuffer()
-        result.writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.readableBytes) { output in
-            bytes.withUnsafeReadableBytes { input in
-                apply(input, to: UnsafeMutableRawBufferPointer(rebasing: output[..<input.count]), at: offset)
-                return input.count
-            }
-        }
+        bytes.withUnsafeReadableBytes { append($0, at: offset, to: &result) }
         return result
+    }
+
+    /// Encrypts or decrypts the bytes at `offset` of a body, and appends the result to a buffer.
+    func append(_ input: UnsafeRawBufferPointer, at offset: Int64, to buffer: inout ByteBuffer) {
+        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: input.count) { output in
+            apply(input, to: UnsafeMutableRawBufferPointer(rebasing: output[..<input.count]), at: offset)
+            return input.count
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 
 /// Puts what arrives of a body together in pieces of one size whose bytes begin at a page. The devices of this process write such a piece to
@@ -7,6 +8,9 @@ struct PieceGather {
     static let alignment = 4096
 
     private let size: Int
+    private let cipher: BodyCipher?
+    /// Bytes of the body so far.
+    private var offset: Int64 = 0
     private var piece = ByteBuffer()
     private var hasPiece = false
     /// Given out before: those that nobody holds any more are used again.
@@ -14,8 +18,11 @@ struct PieceGather {
     /// Bytes that are on their way at most, about: so much is kept to be used again.
     var window = 0
 
-    /// - Parameter size: bytes of a piece.
-    init(size: Int) {
+    /// - Parameters:
+    ///   - size: bytes of a piece.
+    ///   - cipher: encrypts the bytes on their way into the pieces, in place of copying them.
+    init(size: Int, cipher: BodyCipher? = nil) {
+        self.cipher = cipher
         self.size = max(1, size)
     }
 
@@ -25,7 +32,7 @@ struct PieceGather {
         while rest.readableBytes > 0 {
             if !hasPiece { begin() }
             let count = min(rest.readableBytes, size - piece.readableBytes)
-            if let part = rest.readSlice(length: count) { piece.writeImmutableBuffer(part) }
+            if let part = rest.readSlice(length: count) { append(part) }
             if piece.readableBytes == size, let full = takeRest() { give(full) }
         }
     }
@@ -38,6 +45,15 @@ struct PieceGather {
         given.append(piece)
         defer { piece = ByteBuffer() }
         return piece
+    }
+
+    private mutating func append(_ part: ByteBuffer) {
+        if let cipher {
+            part.withUnsafeReadableBytes { [offset] in cipher.append($0, at: offset, to: &piece) }
+        } else {
+            piece.writeImmutableBuffer(part)
+        }
+        offset += Int64(part.readableBytes)
     }
 
     private mutating func begin() {

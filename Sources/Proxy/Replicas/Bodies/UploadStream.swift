@@ -47,15 +47,18 @@ package final class UploadStream {
         var distance = NodeDistance.sameSite
     }
 
-    private let cipher: BodyCipher?
-    private var encrypted: Int64 = 0
     private var fanOut: FanOut?
     private var replicas: [Replica]
     /// Primaries in whose place a handoff takes the body.
     private(set) var handedOff: Set<Int> = []
     private var handoffs = 0
+    /// Makes the pieces that are sent. They are also hashed, unless they are encrypted.
     private var gather: PieceGather
+    /// Makes the pieces that are hashed, if the others are encrypted.
+    private var plaintext: PieceGather?
     private var digest: StreamDigest?
+    /// Set in place of `digest`.
+    private var opaqueETag: OpaqueETag?
     /// Received, and to be sent to the replicas before this turn ends.
     private var unsent = CircularBuffer<ByteBuffer>()
     private var isSending = false
@@ -93,15 +96,15 @@ package final class UploadStream {
 
     init(_ loop: ReplicaLoop, to destination: Destination, expectedLength: Int64, cipher: BodyCipher?) {
         self.loop = loop
-        self.cipher = cipher
         began = loop.eventLoop.now
         self.destination = destination
         encoder = destination.layout.map { StripeEncoder($0, allocator: PieceMemory.allocator) }
         self.expectedLength =
             expectedLength < 0 ? expectedLength : destination.layout?.fragmentLength(ofBody: expectedLength) ?? expectedLength
         // Of two pieces one is on its way while the other one fills.
-        gather = PieceGather(
-            size: min(loop.limits.uploadPiece, loop.limits.uploadWindow / 2, UploadChunk.maximumChunk))
+        let piece = min(loop.limits.uploadPiece, loop.limits.uploadWindow / 2, UploadChunk.maximumChunk)
+        gather = PieceGather(size: piece, cipher: cipher)
+        plaintext = cipher == nil ? nil : PieceGather(size: piece)
         replicas = Array(repeating: Replica(), count: destination.devices.count)
     }
 
@@ -115,9 +118,13 @@ package final class UploadStream {
         self.fanOut = fanOut
         loop.uploads.begin()
         isCounted = true
-        digest = StreamDigest(md5, by: loop.digestLanes) {
-            [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
-            eventLoop.execute { loopBound.value.noteHashed(bytes) }
+        if let opaque = md5 as? OpaqueETag {
+            (opaqueETag, plaintext) = (opaque, nil)
+        } else {
+            digest = StreamDigest(md5, by: loop.digestLanes) {
+                [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
+                eventLoop.execute { loopBound.value.noteHashed(bytes) }
+            }
         }
         if encoder != nil {
             openingWait = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.openingTimeout) { [weak self] in
@@ -156,19 +163,18 @@ package final class UploadStream {
     package func write(_ chunk: ByteBuffer) {
         guard !isEnded else { return }
         received += Int64(chunk.readableBytes)
+        if opaqueETag != nil { hashed = received }
+        plaintext?.window = loop.uploads.window
+        plaintext?.add(chunk) { digest?.add($0) }
         gather.window = loop.uploads.window
-        gather.add(chunk) { piece in
-            digest?.add(piece)
-            unsent.append(locked(piece))
-        }
+        gather.add(chunk) { enqueue($0) }
         sendAll()
         updatePause()
     }
 
-    private func locked(_ piece: ByteBuffer) -> ByteBuffer {
-        guard let cipher else { return piece }
-        defer { encrypted += Int64(piece.readableBytes) }
-        return cipher.applied(to: piece, at: encrypted)
+    private func enqueue(_ piece: ByteBuffer) {
+        if plaintext == nil { digest?.add(piece) }
+        unsent.append(piece)
     }
 
     private func sendAll() {
@@ -182,10 +188,8 @@ package final class UploadStream {
 
     package func finish() {
         guard !isEnded else { return }
-        if let rest = gather.takeRest() {
-            digest?.add(rest)
-            unsent.append(locked(rest))
-        }
+        if let rest = plaintext?.takeRest() { digest?.add(rest) }
+        if let rest = gather.takeRest() { enqueue(rest) }
         hasLastPiece = true
         sendAll()
         isWhole = true
@@ -264,9 +268,11 @@ package final class UploadStream {
     }
 
     private func noteWhole() {
-        guard !isEnded, isWhole, !isSending, openingWait == nil, !isCommitting, hashed == received, let digest else { return }
+        guard !isEnded, isWhole, !isSending, openingWait == nil, !isCommitting, hashed == received,
+            let etag = digest?.finish() ?? opaqueETag?.finish()
+        else { return }
         isCommitting = true
-        onWhole?(digest.finish())
+        onWhole?(etag)
     }
 
     /// Answers come in the order of the messages.

@@ -23,7 +23,8 @@ enum S3Parts {
         let body = try body(of: request, algorithm: upload.head.checksumKind?.algorithm)
 
         let writer = try await ObjectWriter(
-            permit, plan: plan, metadata, length: body.payload.length.bytes, filter: body, digest: body.digest)
+            permit, plan: plan, metadata, length: body.payload.length.bytes, filter: body,
+            digest: body.makeDigest(permit, encryption: plan.encryption))
         let stored = try await writer.receiveBody()
 
         var headers = body.headers(for: stored, encryption: plan.encryption, request)

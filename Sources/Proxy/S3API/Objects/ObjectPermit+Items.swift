@@ -30,8 +30,11 @@ extension ObjectPermit {
     @discardableResult
     func changeObject(_ change: (ObjectHead) throws -> ObjectHead) async throws -> ObjectHead {
         let attribute = ChangeTimes.Attribute(subresource: S3Route.subresource(in: request.s3.parameters))
+        // The update reads the key anyway, and notices if that has got versions meanwhile.
+        var triesKey = version == nil && !bucket.hasVersions
         while true {
-            let id = try await findVersion()
+            let id = triesKey ? nil : try await findVersion()
+            triesKey = false
             if attribute == .retention || attribute == .hold, id?.isNull ?? true { try await waitUntilLockIsKnown() }
             if let changed = try await update(id, attribute, change) {
                 if let event = event(for: attribute) { publish(change: event, of: changed) }

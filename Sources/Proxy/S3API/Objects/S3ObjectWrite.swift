@@ -23,7 +23,7 @@ enum S3ObjectWrite {
         let writer = try await ObjectWriter(
             permit, plan: requested.map { permit.plan.encrypting(with: $0) }, metadata,
             length: body.payload.length.bytes,
-            condition: condition, filter: body, digest: body.digest)
+            condition: condition, filter: body, digest: body.makeDigest(permit, encryption: requested))
         let stored = try await writer.receiveBody()
 
         request.versionID = stored.version?.text
@@ -42,7 +42,7 @@ enum S3ObjectWrite {
 final class S3ObjectBody: BodyFilter {
     let payload: S3Payload
     /// Set if the SHA-256 of the body is computed together with its ETag.
-    let digest: BodyDigest?
+    private var digest: BodyDigest?
     private let isPart: Bool
     private var checksum: ObjectChecksum?
 
@@ -59,8 +59,20 @@ final class S3ObjectBody: BodyFilter {
                     S3Error.Detail("MaxSizeAllowed", "\(S3ObjectWrite.largest)".utf8),
                 ])
         }
-        let sharesLanes = length > request.limits.inlineBody && request.hashesInLanes && payload.deferHash()
-        digest = sharesLanes ? BodyDigest(withSHA256: true) : nil
+    }
+
+    /// Returns what makes the ETag, or `nil` for the usual MD5. Call it once, before the first bytes.
+    func makeDigest(_ permit: ObjectPermit, encryption: Encryption?) -> (any RunningMD5)? {
+        // As at Amazon, the ETag of an SSE-C body is not its MD5, so only `Content-MD5` needs that.
+        if case .customer? = encryption, payload.description.md5 == nil, let etag = permit.makeOpaqueETag() {
+            return etag
+        }
+        let request = permit.request
+        guard payload.length.bytes ?? 0 > request.limits.inlineBody, request.hashesInLanes, payload.deferHash() else {
+            return nil
+        }
+        digest = BodyDigest(withSHA256: true)
+        return digest
     }
 
     func take(_ chunk: ByteBuffer, _ bytes: (ByteBuffer) -> Void) throws { try payload.take(chunk, bytes) }

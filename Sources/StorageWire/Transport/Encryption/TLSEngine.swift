@@ -131,16 +131,22 @@ final class TLSEngine {
     ///
     /// - Returns: what is to be sent, with all that waited.
     func encrypt(_ plaintext: ByteBuffer) throws(WireError) -> ByteBuffer {
-        let records = Self.records(plaintext.readableBytes)
-        buffers.reserve(plaintext.readableBytes + (records + 1) * Self.recordOverhead)
+        guard let ciphertext = plaintext.withUnsafeReadableBytes({ encrypt(bytes: $0) }) else {
+            throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))")
+        }
+        return ciphertext
+    }
+
+    /// The same for bytes that are not in a buffer. Returns `nil` if libssl has failed.
+    func encrypt(bytes: UnsafeRawBufferPointer) -> ByteBuffer? {
+        let records = Self.records(bytes.count)
+        buffers.reserve(bytes.count + (records + 1) * Self.recordOverhead)
         changeKeyIfWornOut()
         recordsSent += records
         Self.clearErrors()
-        let isWritten = plaintext.withUnsafeReadableBytes { bytes in
-            var count = 0
-            return bytes.isEmpty || SSL_write_ex(ssl, bytes.baseAddress, bytes.count, &count) == 1 && count == bytes.count
-        }
-        guard isWritten else { throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))") }
+        var count = 0
+        guard bytes.isEmpty || SSL_write_ex(ssl, bytes.baseAddress, bytes.count, &count) == 1 && count == bytes.count
+        else { return nil }
         return buffers.takeOutput() ?? ByteBuffer()
     }
 

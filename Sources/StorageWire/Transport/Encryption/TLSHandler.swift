@@ -139,6 +139,14 @@ final class TLSHandler: ChannelDuplexHandler {
         }
     }
 
+    /// See `WebServerTLS.send`.
+    func send(_ bytes: UnsafeRawBufferPointer, _ context: ChannelHandlerContext, isIntact: () -> Bool) -> Bool {
+        guard !isOver, !isOutputClosed, engine.isEstablished, let ciphertext = engine.encrypt(bytes: bytes), isIntact()
+        else { return false }
+        context.writeAndFlush(wrapOutboundOut(ciphertext), promise: nil)
+        return true
+    }
+
     // MARK: Closing
 
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {

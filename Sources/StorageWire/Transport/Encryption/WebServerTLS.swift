@@ -20,6 +20,19 @@ package struct WebServerTLS: Sendable {
     package static func version(of pipeline: ChannelPipeline) -> String? {
         (try? pipeline.syncOperations.handler(type: TLSHandler.self))?.version
     }
+
+    /// Encrypts bytes where they are, such as in the page cache, and sends them. Call it on the event loop.
+    ///
+    /// - Parameter isIntact: asked after the bytes were read. If it says no, none of them is sent.
+    /// - Returns: `false` if nothing was sent. The connection must then be closed.
+    package static func send(
+        _ bytes: UnsafeRawBufferPointer, on pipeline: ChannelPipeline, isIntact: () -> Bool
+    ) -> Bool {
+        guard let context = try? pipeline.syncOperations.context(handlerType: TLSHandler.self),
+            let handler = context.handler as? TLSHandler
+        else { return false }
+        return handler.send(bytes, context, isIntact: isIntact)
+    }
 }
 
 /// Why a server can't show a certificate, in words for who configured it.
