@@ -46,6 +46,13 @@ package struct WireReader: ~Copyable {
         return bytes
     }
 
+    /// The same as a slice of the message.
+    mutating func shortSlice() throws(WireError) -> ByteBuffer {
+        let count = Int(try integer(UInt16.self))
+        guard let slice = buffer.readSlice(length: count) else { throw .malformed("message ends within a field") }
+        return slice
+    }
+
     /// Bytes with a 32-bit length before them, as a slice of the message.
     package mutating func slice() throws(WireError) -> ByteBuffer {
         let count = Int(try integer(UInt32.self))

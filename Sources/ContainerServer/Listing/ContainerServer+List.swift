@@ -43,22 +43,16 @@ extension ContainerServer {
     private static func page(_ list: ListTable, _ log: DeviceLog) throws(DeviceLogError) -> StorageReply {
         // State before rows and again after: a page is only said to be of one state when nothing was written meanwhile.
         var state = try state(of: list.table, in: log)
-        for _ in 0..<4 {
-            var page = ListingPage(list)
-            if list.limit > 0 { try page.fill(from: log) }
-            let after = try Self.state(of: list.table, in: log)
-            if after == state {
-                return .listing(ListingReply(table: after, count: page.count, entries: page.entries))
-            }
-            state = after
-        }
-        // Writes keep coming: the rows are right, but they are not those of the digest; 0 equals no digest of a table with rows.
         var page = ListingPage(list)
-        try page.fill(from: log)
-        guard try ShardState.stage(of: Self.state(of: list.table, in: log).head) == ShardState.stage(of: state.head) else {
-            return try self.page(list, log)
+        if list.limit > 0 { try page.fill(from: log) }
+        let after = try Self.state(of: list.table, in: log)
+        if after != state {
+            guard ShardState.stage(of: after.head, for: list) == ShardState.stage(of: state.head, for: list) else {
+                return try self.page(list, log)
+            }
+            // The rows are right, but they are not those of the digest. The proxy compares the pages instead.
+            state.digest = ListingReply.unsettledDigest
         }
-        state.digest = ListingReply.unsettledDigest
         return .listing(ListingReply(table: state, count: page.count, entries: page.entries))
     }
 }
@@ -186,7 +180,11 @@ struct ListingPage {
         // Same as OpenStack Swift: only what is the marker itself was given on the page before.
         if subdirectory == (list.reverse ? list.endMarker : list.marker) { return skip(subdirectory) }
         guard count < list.limit else { return .stop }
-        ListingEntry.subdirectory(subdirectory).encode(into: &entries)
+        if list.includesEvidence {
+            ListingEntry.encodeSubdirectory(length: subdirectory.count, evidence: name, into: &entries)
+        } else {
+            ListingEntry.subdirectory(subdirectory).encode(into: &entries)
+        }
         count += 1
         return count < list.limit ? skip(subdirectory) : .stop
     }

@@ -22,6 +22,8 @@ struct RowScan {
     private var horizon: [UInt8]?
     private var restart: ScanStart?
     private var isStopped = false
+    /// Whether a seek has passed over most of `rows`, as it does in a folder that is being written to.
+    private var hasSkippedPage = false
     /// Only of a scan of live rows.
     private var gaps: GapFinder?
 
@@ -70,7 +72,7 @@ struct RowScan {
             if isStopped { return }
             guard let following = restart ?? horizon.map({ .after($0) }) else { return }
             start = following
-            pageSize = min(pageSize * 4, Self.largestPage)
+            pageSize = hasSkippedPage ? Self.firstPage : min(pageSize * 4, Self.largestPage)
         }
     }
 
@@ -146,7 +148,9 @@ struct RowScan {
             return nil
         case .seek(let target):
             guard order(target, name) > 0 else { return nil }
+            let first = next
             while next < rows.count, order(rows[next].name, target) < 0 { next += 1 }
+            if next - first > rows.count / 2 { hasSkippedPage = true }
             if let horizon, order(horizon, target) < 0 { restart = .at(target) }
             return target
         }
@@ -161,6 +165,7 @@ struct RowScan {
         }
         next = 0
         horizon = nil
+        hasSkippedPage = false
         for page in [active, flushing] where page.count == limit {
             guard let last = page.last else { continue }
             if let known = horizon, order(known, last.name) <= 0 { continue }

@@ -114,7 +114,8 @@ extension ListTable {
         static let reverse = Options(rawValue: 1)
         static let includesDeleted = Options(rawValue: 2)
         static let omitsSubdirectories = Options(rawValue: 4)
-        static let all: Options = [.reverse, .includesDeleted, .omitsSubdirectories]
+        static let includesEvidence = Options(rawValue: 8)
+        static let all: Options = [.reverse, .includesDeleted, .omitsSubdirectories, .includesEvidence]
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -122,6 +123,7 @@ extension ListTable {
         if reverse { options.insert(.reverse) }
         if includesDeleted { options.insert(.includesDeleted) }
         if omitsSubdirectories { options.insert(.omitsSubdirectories) }
+        if includesEvidence { options.insert(.includesEvidence) }
         buffer.write(table)
         buffer.writeInteger(UInt32(clamping: limit))
         buffer.writeInteger(options.rawValue)
@@ -139,6 +141,7 @@ extension ListTable {
         reverse = options.contains(.reverse)
         includesDeleted = options.contains(.includesDeleted)
         omitsSubdirectories = options.contains(.omitsSubdirectories)
+        includesEvidence = options.contains(.includesEvidence)
         marker = try reader.shortBytes()
         endMarker = try reader.shortBytes()
         prefix = try reader.shortBytes()

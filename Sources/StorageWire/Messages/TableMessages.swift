@@ -72,6 +72,14 @@ package struct ObjectRowValue: Equatable, Sendable {
         contentType = try reader.shortBytes()
         try reader.expectEnd()
     }
+
+    /// The content type in an encoded value, without a copy; `nil` if the value cannot be decoded.
+    package static func contentType(in value: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer? {
+        guard let etag = value.shortField(at: 0), let type = value.shortField(at: etag.upperBound),
+            type.upperBound == value.count
+        else { return nil }
+        return UnsafeRawBufferPointer(rebasing: value[type])
+    }
 }
 
 /// Writes rows. For an account, rows of containers: `timestamp` is that of the container's PUT, DELETE or report.
@@ -208,6 +216,8 @@ package struct ListTable: Equatable, Sendable {
     package var includesDeleted: Bool
     /// With the old `path=` parameter: names that collapse into a subdirectory are left out.
     package var omitsSubdirectories: Bool
+    /// Each subdirectory comes with the name of the first live row that the scan met in it. From format level 1.1.
+    package var includesEvidence = false
 
     package static let maximumLimit = 10_000
 
@@ -275,7 +285,17 @@ package enum ListingEntry: Equatable, Sendable {
         buffer.writeShortBytes(value)
     }
 
-    package init(from reader: inout WireReader) throws(WireError) {
+    /// The encoded form of a subdirectory with its evidence: a live row whose first `length` bytes are its name.
+    package static func encodeSubdirectory(
+        length: Int, evidence: UnsafeRawBufferPointer, into buffer: inout ByteBuffer
+    ) {
+        buffer.writeInteger(UInt8(3))
+        buffer.writeShortBytes(UnsafeRawBufferPointer(rebasing: evidence[..<length]))
+        buffer.writeShortBytes(UnsafeRawBufferPointer(rebasing: evidence[length...]))
+    }
+
+    /// - Parameter sharesMemory: saves copying a row's value, but the row then keeps the whole page in memory.
+    package init(from reader: inout WireReader, sharesMemory: Bool = false) throws(WireError) {
         let kind = try reader.integer(UInt8.self)
         let name = try reader.shortBytes()
         switch kind {
@@ -285,7 +305,10 @@ package enum ListingEntry: Equatable, Sendable {
                 TableRow(
                     name: name, timestamp: Timestamp(rawValue: try reader.integer()), deleted: kind == 2,
                     policy: try reader.integer(), bytes: try reader.integer(), count: try reader.integer(),
-                    value: ByteBuffer(bytes: try reader.shortBytes())))
+                    value: sharesMemory ? try reader.shortSlice() : ByteBuffer(bytes: try reader.shortBytes())))
+        case 3:
+            _ = try reader.shortSlice()
+            self = .subdirectory(name)
         default: throw .malformed("listing entry \(kind)")
         }
     }

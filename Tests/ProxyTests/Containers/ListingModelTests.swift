@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import Ring
 import StorageWire
@@ -82,9 +83,9 @@ import Testing
         #expect(reply.contains("stored"))
     }
 
-    @Test(arguments: [1, 2, 3] as [UInt64], [false, true])
+    @Test(arguments: [1, 2, 3, 4] as [UInt64], [false, true])
     func pagesAreThoseOfTheModel(seed: UInt64, replicasDiffer: Bool) async throws {
-        let cluster = try await TestCluster()
+        let cluster = try await TestCluster(formats: seed == 4 ? FormatLevel.release1 : .current)
         var random = SeededGenerator(seed: seed)
         #expect(await cluster.create().isStored)
         var newest: [String: Row] = [:]
@@ -102,11 +103,7 @@ import Testing
             change(&query)
             if replicasDiffer { cluster.nodes[number % 3].fault = number % 4 == 0 ? .refuses(.busy) : nil }
             let page = await cluster.list("c", change)
-            if !cluster.nodes.contains(where: { $0.fault != nil }) {
-                #expect(page == Self.model(names, query), "seed \(seed), \(number): \(query)")
-            } else {
-                #expect(page != nil)
-            }
+            #expect(page == Self.model(names, query), "seed \(seed), \(number): \(query)")
             cluster.heal()
         }
         await checkPaging(cluster, names, seed: seed)

@@ -43,10 +43,10 @@ extension Replicas {
     /// - Parameter reserve: is given the bytes of the page so far; false fails the listing.
     func listForClient(
         _ table: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
-        reserve: @escaping (Int) -> Bool
+        sharded: TableHead? = nil, reserve: @escaping (Int) -> Bool
     ) async throws(OperationError) -> ListingPage {
         var needsTurn = query.limit > ListingQueue.smallRows
-        if needsTurn, !loop.listings.hasRoom {
+        if needsTurn, sharded == nil, !loop.listings.hasRoom {
             // The default limit is large but most tables are small, and those need not wait.
             needsTurn = try await read(table, acceptsMinority: acceptsMinority).rows > ListingQueue.smallRows
         }
@@ -59,7 +59,9 @@ extension Replicas {
         // The client may have disconnected while it waited.
         if needsTurn, !reserve(0) { throw OperationError(TableListing.outOfMemory) }
         return try await result {
-            TableListing.run(loop, table, query, acceptsMinority: acceptsMinority, reserve: reserve, completion: $0)
+            TableListing.run(
+                loop, table, query, acceptsMinority: acceptsMinority, sharded: sharded, reserve: reserve, completion: $0
+            )
         }
     }
 }

@@ -7,11 +7,8 @@ enum LostListing {
 
     /// Whether a shard is lost, given the merged heads of a majority of its replicas.
     ///
-    /// A shard has a head before any layout names it. A fence would give a lost shard a new one, but only shards that
-    /// were activated are fenced.
-    static func isLost(shard state: ShardState?) -> Bool {
-        state.map { $0.stage == .fenced && $0.activated == .never } ?? true
-    }
+    /// A shard has a head before any layout names it.
+    static func isLost(shard state: ShardState?) -> Bool { state?.isLost ?? true }
 
     /// Fails if a table that a majority has answered for is lost. Only a container without a head costs a request.
     static func check(

@@ -4,10 +4,12 @@ import StorageWire
 
 /// A page put together from the rows of replicas that differ: of each name the newest row counts, and a deleted one hides older ones.
 ///
-/// Rows are fetched without a delimiter, because two replicas may disagree on whether anything is left below a prefix.
+/// It fetches single rows, without a delimiter. So most pages are left to `PageMerge`, which comes back here only for the names on which replicas disagree.
 /// Deleted rows are fetched only from a name that some replicas list and others do not: a queue can have millions of them.
 /// Keeps itself until it has answered. Bound to its event loop.
-package final class MergedListing: DeadlineQueue.Entry {
+package final class MergedListing {
+    typealias Completion = (Result<(Int, ByteBuffer), StorageFailure>) -> Void
+
     /// One of the tables whose rows are merged: during a split, the old one and a new one.
     struct Table {
         let target: TableTarget
@@ -31,15 +33,9 @@ package final class MergedListing: DeadlineQueue.Entry {
 
     private let loop: ReplicaLoop
     private let tables: [Table]
-    private let replicas: [(table: Int, device: UInt16)]
     private let query: ListTable
-    private var completion: ((Result<(Int, ByteBuffer), StorageFailure>) -> Void)?
-    private var fanOut: FanOut?
-    /// By replica.
-    private var pages: [Page?] = []
-    /// The merged heads of the shards among `tables`, by their index there.
-    private var shardStates: [Int: ShardState] = [:]
-    private var answered: Set<Int> = []
+    private var completion: Completion?
+    private var isFetching = false
     private var marker: [UInt8]
     private let endMarker: [UInt8]
     /// Rows that each replica is asked for. It starts small for a small page.
@@ -59,29 +55,49 @@ package final class MergedListing: DeadlineQueue.Entry {
         var isPartial: Bool
     }
 
-    private static let maxBatch = 1_000
+    private static let maxRows = 1_000
+    private var maxBatch: Int { Self.batch(Self.maxRows, sharedBy: tables) }
+    /// For finding the first row of one large subdirectory after the other.
+    private static let subdirectoryBatch = 16
 
     private init(
         _ loop: ReplicaLoop, _ tables: [Table], _ query: ListTable, within range: KeyRange,
-        completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
+        completion: @escaping Completion
     ) {
         self.loop = loop
         self.tables = tables
-        replicas = tables.indices.flatMap { index in tables[index].target.primaries.map { (index, $0) } }
         self.query = query
         self.completion = completion
         let bounded = query.within(range)
         (marker, endMarker) = (bounded.marker, bounded.endMarker)
-        batch = min(query.limit + 64, Self.maxBatch)
+        batch = min(query.limit + 64, Self.batch(Self.maxRows, sharedBy: tables))
         fetchesDeleted = query.includesDeleted || tables.count > 1
     }
 
+    /// A table's part of a batch. Each row is in at most two of the tables: an old one and a new one.
+    static func batch(_ rows: Int, sharedBy tables: [Table]) -> Int { tables.count > 2 ? max(64, 2 * rows / tables.count) : rows }
+
+    /// - Parameter known: the pages that replicas of a single table have already given for `query`, by device.
     static func run(
         _ loop: ReplicaLoop, _ tables: [Table], _ query: ListTable, within range: KeyRange = KeyRange(),
-        reserve: ((Int) -> Bool)? = nil, completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
+        known: [UInt16: ListingReply] = [:], reserve: ((Int) -> Bool)? = nil, completion: @escaping Completion
     ) {
+        if PageMerge.suits(query, within: range, of: tables, in: loop.cluster) {
+            return PageMerge(loop, tables, query, within: range, known: known, reserve: reserve, completion: completion).run()
+        }
         let listing = MergedListing(loop, tables, query, within: range, completion: completion)
         listing.reserve = reserve
+        listing.run()
+    }
+
+    /// Lists a range on which the replicas are known to disagree, and which has about so many rows.
+    static func resolve(
+        _ loop: ReplicaLoop, _ tables: [Table], _ query: ListTable, within range: KeyRange, rows: Int,
+        completion: @escaping Completion
+    ) {
+        let listing = MergedListing(loop, tables, query, within: range, completion: completion)
+        listing.batch = min(rows + 1, listing.maxBatch)
+        listing.fetchesDeleted = true
         listing.run()
     }
 
@@ -89,83 +105,27 @@ package final class MergedListing: DeadlineQueue.Entry {
     private func run() {
         guard !isRunning else { return }
         isRunning = true
-        while completion != nil, fanOut == nil { fetch() }
+        while completion != nil, !isFetching { fetch() }
         isRunning = false
     }
 
     private func fetch() {
         guard count < query.limit else { return finish(.success((count, entries))) }
         guard reserve?(entries.readableBytes) ?? true else { return finish(.failure(TableListing.outOfMemory)) }
-        answered = []
-        shardStates = [:]
-        pages = Array(repeating: nil, count: replicas.count)
-        let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }
-        self.fanOut = fanOut
-        loop.watch(self, for: loop.listingTimes.patience)
-        for (index, (table, device)) in replicas.enumerated() where self.fanOut === fanOut {
-            let rows = ListTable(
-                table: tables[table].target.address(device), limit: batch, marker: marker, endMarker: endMarker,
-                prefix: query.prefix, reverse: query.reverse, includesDeleted: fetchesDeleted)
-            fanOut.ask(.listTable(rows), device: device, index: index, timeout: loop.limits.readTimeout)
-        }
-    }
-
-    private func receive(_ reply: StorageReply, from index: Int) {
-        answered.insert(index)
-        if case .listing(let listing) = reply {
-            let (table, stage) = (tables[replicas[index].table], ShardState.stage(of: listing.table.head).rawValue)
-            guard stage <= table.latest.rawValue else { return finish(.failure(.fenced)) }
-            if table.target.isShard, let state = listing.table.head.flatMap({ try? TableHead(decoding: $0) })?.sharding {
-                shardStates[replicas[index].table, default: state].merge(state)
+        let rows = ListTable(
+            table: query.table, limit: batch, marker: marker, endMarker: endMarker, prefix: query.prefix,
+            reverse: query.reverse, includesDeleted: fetchesDeleted)
+        isFetching = true
+        ReplicaPages.fetch(loop, tables, rows) { [self] result in
+            isFetching = false
+            switch result {
+            case .failure(let failure): finish(.failure(failure))
+            case .success(let replies):
+                let pages = try? replies.map { Page(rows: try Self.rows($0.listing), isPartial: $0.isPartial) }
+                if let pages { merge(pages) } else { finish(.failure(ListingPage.unreadable)) }
             }
-            if stage >= table.earliest.rawValue, let rows = try? Self.rows(listing) {
-                pages[index] = Page(rows: rows, isPartial: listing.count >= batch)
-            }
+            run()
         }
-        // All are heard, so that a row that only one of them has is not missed while it is there to be seen.
-        if answered.count == replicas.count || awaitsOnlyFarReplicas { mergePages() }
-    }
-
-    private var awaitsOnlyFarReplicas: Bool {
-        var first = 0
-        for table in tables {
-            let devices = table.target.primaries
-            let hasQuorum = loop.cluster.hasNearQuorum(table.needed, of: devices) { index in
-                pages[first + index] != nil ? .replied : answered.contains(first + index) ? .failed : .awaited
-            }
-            guard table.skipsFarReplicas, hasQuorum else { return false }
-            first += devices.count
-        }
-        return true
-    }
-
-    private var hasEnough: Bool {
-        tables.indices.allSatisfy { table in
-            zip(replicas, pages).count { $0.table == table && $1 != nil } >= tables[table].needed
-        }
-    }
-
-    /// Some are late: enough do without them.
-    package override func expired() {
-        guard fanOut != nil else { return }
-        if hasEnough {
-            mergePages()
-        } else {
-            loop.watch(self, for: loop.listingTimes.patience)
-        }
-    }
-
-    private func mergePages() {
-        loop.unwatch(self)
-        fanOut?.end()
-        fanOut = nil
-        guard hasEnough else {
-            return finish(.failure(StorageFailure(.unreachable, "no majority for a listing")))
-        }
-        guard !tables.indices.contains(where: { tables[$0].target.isShard && LostListing.isLost(shard: shardStates[$0]) })
-        else { return finish(.failure(LostListing.failure)) }
-        merge(pages.compactMap { $0 })
-        run()
     }
 
     private static func rows(_ listing: ListingReply) throws(WireError) -> [TableRow] {
@@ -173,7 +133,7 @@ package final class MergedListing: DeadlineQueue.Entry {
         var rows: [TableRow] = []
         rows.reserveCapacity(listing.count)
         while reader.remaining > 0 {
-            if case .row(let row) = try ListingEntry(from: &reader) { rows.append(row) }
+            if case .row(let row) = try ListingEntry(from: &reader, sharesMemory: true) { rows.append(row) }
         }
         return rows
     }
@@ -188,6 +148,7 @@ package final class MergedListing: DeadlineQueue.Entry {
         let bound = pages.filter(\.isPartial).compactMap(\.rows.last?.name).min(by: precedes)
         var places = Array(repeating: 0, count: pages.count)
         var deleted = 0
+        let countBefore = count
         while count < query.limit, let row = Self.newest(of: pages, at: places, precedes: precedes) {
             if let bound, precedes(bound, row.name) { break }
             var holders = 0
@@ -206,11 +167,11 @@ package final class MergedListing: DeadlineQueue.Entry {
         }
         guard let bound, count < query.limit else { return finish(.success((count, entries))) }
         if deleted > batch / 2 { fetchesDeleted = query.includesDeleted || tables.count > 1 }
-        batch = Self.maxBatch
+        batch = min(batch * 4, maxBatch)
         marker = bound
-        if let collapsed, !query.reverse, bound.starts(with: collapsed) {
-            // On from behind what was collapsed. No name has the byte 255, which is not UTF-8.
-            marker = collapsed + [255]
+        if let collapsed, bound.starts(with: collapsed) {
+            marker = query.marker(past: collapsed)
+            if count - countBefore <= 1 { batch = Self.subdirectoryBatch }
         }
     }
 
@@ -249,7 +210,8 @@ package final class MergedListing: DeadlineQueue.Entry {
         }
         if query.omitsSubdirectories {
             if end == row.name.count { add(.row(row)) }
-            return nil
+            // A reverse listing has yet to meet the object that is named like the subdirectory.
+            return query.reverse ? nil : Array(row.name[..<end])
         }
         let subdirectory = Array(row.name[..<end])
         // The client knows it from the page before.
@@ -265,11 +227,13 @@ package final class MergedListing: DeadlineQueue.Entry {
     private func finish(_ result: Result<(Int, ByteBuffer), StorageFailure>) {
         let completion = completion
         self.completion = nil
-        loop.unwatch(self)
-        fanOut?.end()
-        fanOut = nil
         completion?(result)
     }
+}
+
+extension ListTable {
+    /// The marker that skips all names in a subdirectory. No name has the byte 255, which is not UTF-8.
+    func marker(past subdirectory: [UInt8]) -> [UInt8] { reverse ? subdirectory : subdirectory + [255] }
 }
 
 extension [UInt8] {

@@ -61,7 +61,7 @@ extension Replicas {
                 sum.count &+= row.count
                 sums[row.policy] = sum
             }
-            guard isReadable else { throw OperationError(StorageFailure(.corrupt, "a listing can't be read")) }
+            guard isReadable else { throw OperationError(ListingPage.unreadable) }
             if rows < Self.countedPageRows { break }
             rowsRead += rows
             guard rowsRead <= maxRows else { return state }

@@ -23,10 +23,15 @@ extension Replicas {
     }
 
     /// A page of a listing that a majority vouches for. The query's device is filled in here.
-    package func list(_ table: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil)
-        async throws(OperationError) -> ListingPage
-    {
-        try await result { TableListing.run(loop, table, query, acceptsMinority: acceptsMinority, completion: $0) }
+    ///
+    /// - Parameter sharded: see `TableListing.run`.
+    package func list(
+        _ table: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
+        sharded: TableHead? = nil
+    ) async throws(OperationError) -> ListingPage {
+        try await result {
+            TableListing.run(loop, table, query, acceptsMinority: acceptsMinority, sharded: sharded, completion: $0)
+        }
     }
 
     /// Whether the merged listing has no rows.

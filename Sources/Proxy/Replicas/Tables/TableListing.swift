@@ -9,16 +9,19 @@ package struct ListingPage: Sendable {
     /// See `ListingEntry.forEach`.
     package let encodedEntries: ByteBuffer
 
-    /// Decodes one entry after the other.
+    static let unreadable = StorageFailure(.corrupt, "a listing can't be read")
+
+    /// Decodes one entry after the other. A row that is kept keeps the whole page in memory.
     package func forEach(_ body: (ListingEntry) -> Void) throws(OperationError) {
-        guard ListingEntry.forEach(in: encodedEntries, body) else {
-            throw OperationError(StorageFailure(.corrupt, "a listing can't be read"))
+        guard ListingEntry.forEach(in: encodedEntries, sharesMemory: true, body) else {
+            throw OperationError(Self.unreadable)
         }
     }
 
     /// Decodes all entries.
     package func entries() throws(OperationError) -> [ListingEntry] {
         var entries: [ListingEntry] = []
+        entries.reserveCapacity(count)
         try forEach { entries.append($0) }
         return entries
     }
@@ -27,7 +30,7 @@ package struct ListingPage: Sendable {
 /// Gets a page of a listing that a majority of the replicas vouches for.
 ///
 /// The nearest replica is asked for the page, the others for the state of the table; when a majority holds the same rows the page is right as it
-/// is. When that replica does not answer another is asked; when replicas differ, their rows are merged name by name, the newest wins, deletions too (`MergedListing`).
+/// is. When that replica does not answer another is asked; when replicas differ, as they do beside writers, the others give their pages too, and those are merged (`MergedListing`).
 /// Keeps itself until it has answered. Bound to its event loop.
 package final class TableListing: DeadlineQueue.Entry {
     typealias Outcome = Result<ListingPage, StorageFailure>
@@ -42,6 +45,8 @@ package final class TableListing: DeadlineQueue.Entry {
     private var fanOut: FanOut?
     private var completion: ((Outcome) -> Void)?
     private var page: ListingReply?
+    /// All pages that have come, by device. A merge does not fetch them again.
+    private var pages: [UInt16: ListingReply] = [:]
     /// The replica that is asked for the page now, and all that were.
     private var pageSource: Int? = 0
     private var pageSources: Set<Int> = [0]
@@ -62,7 +67,7 @@ package final class TableListing: DeadlineQueue.Entry {
         self.acceptsMinority = acceptsMinority
         self.target = target
         devices = loop.cluster.nearestFirst(target.primaries)
-        self.query = query
+        self.query = PageMerge.withEvidence(query, in: loop.cluster)
         self.completion = completion
         quorum = TableQuorum(replicas: target.primaries.count)
     }
@@ -70,21 +75,33 @@ package final class TableListing: DeadlineQueue.Entry {
     /// - Parameters:
     ///   - query: its table's device is filled in here.
     ///   - acceptsMinority: as for `TableRead`.
+    ///   - sharded: the head of a sharded container that is known to exist. Its first table is then not read.
     ///   - reserve: is given the bytes of the page so far; false ends the listing as unavailable.
     static func run(
         _ loop: ReplicaLoop, _ target: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
-        reserve: ((Int) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
+        sharded: TableHead? = nil, reserve: ((Int) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
     ) {
+        func listShards(of state: TableState) {
+            ShardedListing.run(loop, target, query, reserve: reserve) { result in
+                completion(result.map { ListingPage(state: state, count: $0.0, encodedEntries: $0.1) })
+            }
+        }
         func listShards() {
             TableRead.run(loop, target) { outcome in
                 switch outcome {
                 case .failure(let failure): completion(.failure(failure))
-                case .success(let state):
-                    ShardedListing.run(loop, target, query, reserve: reserve) { result in
-                        completion(result.map { ListingPage(state: state, count: $0.0, encodedEntries: $0.1) })
-                    }
+                case .success(let state): listShards(of: state)
                 }
             }
+        }
+        if let head = sharded {
+            loop.shards.expect(
+                head.sharding?.layoutVersion ?? 0, loop, account: target.account, container: target.container,
+                hash: target.hash)
+            let totals = head.shardTotals
+            var state = TableState(head: head, sums: totals?.sums ?? [], lastChange: totals?.lastChange ?? .never)
+            state.areSumsAgreed = false
+            return listShards(of: state)
         }
         guard loop.shards[target.hash] == nil else { return listShards() }
         run(loop, onTable: target, query, acceptsMinority: acceptsMinority, reserve: reserve) { outcome in
@@ -127,11 +144,12 @@ package final class TableListing: DeadlineQueue.Entry {
         if pageSource == index { pageSource = nil }
         awaitedSources.remove(index)
         switch reply {
-        case .listing(let listing) where ShardState.stage(of: listing.table.head) != .open: finish(.failure(.fenced))
-        case .table(let table) where ShardState.stage(of: table.head) != .open: finish(.failure(.fenced))
+        case .listing(let listing) where ShardState.stage(of: listing.table.head, for: query) != .open: finish(.failure(.fenced))
+        case .table(let table) where ShardState.stage(of: table.head, for: query) != .open: finish(.failure(.fenced))
         case .listing(let listing):
             guard reserve?(listing.entries.readableBytes) ?? true else { return finish(.failure(Self.outOfMemory)) }
             page = listing
+            pages[devices[index]] = listing
             act(on: quorum.receive(listing.table, from: index))
         case .table(let table):
             act(on: quorum.receive(table, from: index))
@@ -178,7 +196,10 @@ package final class TableListing: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         page = nil
-        MergedListing.run(loop, [MergedListing.Table(target, needed: replicas)], query, reserve: reserve) { [self] result in
+        let known = pages
+        pages = [:]
+        let tables = [MergedListing.Table(target, needed: replicas)]
+        MergedListing.run(loop, tables, query, known: known, reserve: reserve) { [self] result in
             switch result {
             case .success(let (count, entries)): finish(count: count, entries: entries)
             case .failure(let failure): finish(.failure(failure))

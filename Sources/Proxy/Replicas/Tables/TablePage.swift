@@ -43,16 +43,16 @@ package struct TablePage: Sendable {
         let isReadable = ListingEntry.forEach(in: entries) { entry in
             if case .row(let row) = entry { rows.append(row) }
         }
-        return isReadable ? .success(rows) : .failure(StorageFailure(.corrupt, "a listing can't be read"))
+        return isReadable ? .success(rows) : .failure(ListingPage.unreadable)
     }
 }
 
 extension ListingEntry {
     /// False when the entries can't be read.
-    static func forEach(in entries: ByteBuffer, _ body: (ListingEntry) -> Void) -> Bool {
+    static func forEach(in entries: ByteBuffer, sharesMemory: Bool = false, _ body: (ListingEntry) -> Void) -> Bool {
         var reader = WireReader(entries)
         while reader.remaining > 0 {
-            guard let entry = try? ListingEntry(from: &reader) else { return false }
+            guard let entry = try? ListingEntry(from: &reader, sharesMemory: sharesMemory) else { return false }
             body(entry)
         }
         return true
