@@ -206,6 +206,26 @@ extension StoredType {
         if !parameters.isEmpty { decode(parameters) }
     }
 
+    /// The id of the `pointer` in a stored content type, without decoding the rest.
+    static func pointerID(in stored: UnsafeRawBufferPointer) -> VersionID? {
+        value(after: ";swift_version=", in: stored).flatMap { VersionID(parsing: $0) }
+    }
+
+    /// `isPending` of a stored content type, without decoding the rest.
+    static func isPending(_ stored: UnsafeRawBufferPointer) -> Bool {
+        value(after: ";swift_pending=", in: stored) != nil
+    }
+
+    private static func value(after start: StaticString, in stored: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer? {
+        let start = UnsafeRawBufferPointer(start: start.utf8Start, count: start.utf8CodeUnitCount)
+        for index in 0..<max(0, stored.count - start.count)
+        where stored[index] == UInt8(ascii: ";") && stored[index...].starts(with: start) {
+            let value = stored[(index + start.count)...].prefix { $0 != UInt8(ascii: ";") }
+            if !value.isEmpty { return UnsafeRawBufferPointer(rebasing: value) }
+        }
+        return nil
+    }
+
     private mutating func decode(_ parameters: [Parameter]) {
         func slice(_ name: StaticString) -> ArraySlice<UInt8>? { parameters.first { $0.name.equals(name) }?.value }
         func value(_ name: StaticString) -> [UInt8]? { slice(name).map { Array($0) } }

@@ -14,7 +14,7 @@ package struct VersionListing {
     /// Rows in order, with the names that clients know.
     package struct Page {
         fileprivate struct Entry {
-            var name: [UInt8]
+            var name: ArraySlice<UInt8>
             /// `nil`: a subdirectory.
             var row: TableRow?
             var id: VersionID?
@@ -22,29 +22,15 @@ package struct VersionListing {
 
         fileprivate var entries: [Entry] = []
         /// Others follow behind the last one.
-        private(set) var isPartial: Bool
+        fileprivate var isPartial: Bool
 
         /// Of what is listed under the names that clients gave.
         package init(names: [ListingEntry], isPartial: Bool) {
             self.isPartial = isPartial
             entries = names.map { entry in
                 switch entry {
-                case .subdirectory(let name): return Entry(name: name)
-                case .row(let row):
-                    let id = row.storedType?.pointer.flatMap { VersionID(parsing: $0.id) }
-                    return Entry(name: row.name, row: row, id: id)
-                }
-            }
-        }
-
-        /// Of versions.
-        init(versions: [ListingEntry], isPartial: Bool) {
-            self.isPartial = isPartial
-            entries = versions.compactMap { entry in
-                switch entry {
-                case .subdirectory(let name): return Entry(name: Array(name.dropFirst()))
-                case .row(let row):
-                    return VersionName.decode(row.name).map { Entry(name: $0.object, row: row, id: $0.id) }
+                case .subdirectory(let name): return Entry(name: name[...])
+                case .row(let row): return Entry(name: row.name[...], row: row, id: row.pointerID)
                 }
             }
         }
@@ -57,15 +43,28 @@ package struct VersionListing {
     package static func readVersions<Failure>(
         _ query: ListTable, beside names: Page, by read: (ListTable) async throws(Failure) -> [ListingEntry]
     ) async throws(Failure) -> Page {
-        let keys = Dictionary(names.entries.map { ($0.name, $0) }) { first, _ in first }
+        // Few pages have a version that needs its key.
+        var keys: [ArraySlice<UInt8>: Page.Entry]?
+        func key(_ name: ArraySlice<UInt8>) -> Page.Entry? {
+            if keys == nil { keys = Dictionary(names.entries.map { ($0.name, $0) }) { first, _ in first } }
+            return keys?[name]
+        }
         var query = query
-        var found: [ListingEntry] = []
+        var page = Page(names: [], isPartial: false)
         while true {
             let entries = try await read(query)
-            found += entries.filter { isShown($0, keys) }
-            guard found.count < query.limit, entries.count >= query.limit, let last = entries.last else {
-                return Page(versions: found, isPartial: entries.count >= query.limit)
+            page.entries.reserveCapacity(entries.count)
+            for entry in entries {
+                switch entry {
+                case .subdirectory(let name): page.entries.append(Page.Entry(name: name.dropFirst()))
+                case .row(let row):
+                    guard let (name, id) = VersionName.split(row.name) else { continue }
+                    if row.isPending ? key(name)?.id != id : id.isNull && isCopy(row, id, of: key(name)) { continue }
+                    page.entries.append(Page.Entry(name: name, row: row, id: id))
+                }
             }
+            page.isPartial = entries.count >= query.limit
+            guard page.entries.count < query.limit, page.isPartial, let last = entries.last else { return page }
             switch last {
             case .row(let row): query.marker = row.name
             case .subdirectory(let name): query.marker = name
@@ -73,13 +72,12 @@ package struct VersionListing {
         }
     }
 
-    private static func isShown(_ entry: ListingEntry, _ keys: [[UInt8]: Page.Entry]) -> Bool {
-        guard case .row(let row) = entry, let (name, id) = VersionName.decode(row.name) else { return true }
-        guard !row.isPending else { return keys[name]?.id == id }
-        guard id.isNull, keys[name]?.id == nil, let key = keys[name]?.row, let type = key.storedType else { return true }
+    /// Whether a null version is the copy of the object that is still under its key.
+    private static func isCopy(_ row: TableRow, _ id: VersionID, of entry: Page.Entry?) -> Bool {
+        guard entry?.id == nil, let key = entry?.row, let type = key.storedType else { return false }
         // After a change of metadata, the key's row no longer tells its id. Its copy has the time of that change.
         let changed = type.modified ?? key.timestamp
-        return id != VersionID(nullAt: type.written ?? changed) && row.storedType?.modified?.ticks != changed.ticks
+        return id == VersionID(nullAt: type.written ?? changed) || row.storedType?.modified?.ticks == changed.ticks
     }
 
     /// Where the page before ended.
@@ -118,8 +116,9 @@ package struct VersionListing {
         self.limit = limit
         self.isReversed = isReversed
         self.marker = marker
+        items.reserveCapacity(min(limit, names.entries.count + versions.entries.count))
         merge(names, versions)
-        items = Array(items.prefix(limit))
+        if items.count > limit { items.removeLast(items.count - limit) }
     }
 
     /// The two pages that are needed for this one.
@@ -157,44 +156,46 @@ package struct VersionListing {
     }
 
     private mutating func merge(_ names: Page, _ versions: Page) {
-        let (isNamesPartial, isVersionsPartial) = (names.isPartial, versions.isPartial)
-        var names = names.entries[...]
-        var versions = versions.entries[...]
+        var (nextName, nextVersion) = (0, 0)
         while items.count < limit {
+            let (hasName, hasVersion) = (nextName < names.entries.count, nextVersion < versions.entries.count)
             // Behind the end of a partial page nothing is known.
-            if names.isEmpty && isNamesPartial || versions.isEmpty && isVersionsPartial { return }
-            let next = [names.first?.name, versions.first?.name].compactMap { $0 }.min(by: precedes)
-            guard let name = next else { return }
-            let present = names.first.flatMap { $0.name == name ? $0 : nil }
-            if present != nil { names.removeFirst() }
-            let end = versions.firstIndex { $0.name != name } ?? versions.endIndex
-            let own = versions[..<end]
-            versions = versions[end...]
+            guard hasName || !names.isPartial, hasVersion || !versions.isPartial, hasName || hasVersion else { return }
+            let order =
+                !hasVersion ? -1 : !hasName ? 1 : compare(names.entries[nextName].name, versions.entries[nextVersion].name)
+            let start = nextVersion
+            if order >= 0 {
+                repeat { nextVersion += 1 } while nextVersion < versions.entries.count
+                    && compare(versions.entries[nextVersion].name, versions.entries[start].name) == 0
+            }
             // Whether the last one here is the last of all.
-            add(name, present, own, isWhole: !versions.isEmpty || !isVersionsPartial)
+            let isWhole = nextVersion < versions.entries.count || !versions.isPartial
+            add(order <= 0 ? names.entries[nextName] : nil, versions.entries[start..<nextVersion], isWhole: isWhole)
+            if order <= 0 { nextName += 1 }
         }
     }
 
-    private func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
-        isReversed ? right.lexicographicallyPrecedes(left) : left.lexicographicallyPrecedes(right)
+    private func compare(_ left: ArraySlice<UInt8>, _ right: ArraySlice<UInt8>) -> Int {
+        left.order(to: right, reversed: isReversed)
     }
 
-    private mutating func add(_ name: [UInt8], _ present: Page.Entry?, _ own: ArraySlice<Page.Entry>, isWhole: Bool) {
-        guard present.map({ $0.row != nil }) ?? true, own.first.map({ $0.row != nil }) ?? true else {
-            return items.append(.subdirectory(name))
-        }
-        let isInterrupted = marker?.interrupted == name
-        var versions = own.compactMap { entry in entry.row.map { (row: $0, id: entry.id) } }
-        if isReversed { versions.reverse() }
+    private mutating func add(_ present: Page.Entry?, _ own: ArraySlice<Page.Entry>, isWhole: Bool) {
+        guard let first = present ?? own.first else { return }
+        guard first.row != nil else { return items.append(.subdirectory(Array(first.name))) }
+        let isInterrupted = marker?.interrupted?.elementsEqual(first.name) ?? false
+        var latest = present?.id
         // A deletion is the latest if nothing is newer.
-        let knowsNewest = isReversed ? isWhole : !isInterrupted
-        let isDeleted = present == nil && knowsNewest && (versions.first?.row.isDeleteMarker ?? false)
-        let latest = isDeleted ? versions.first?.id : present?.id
-        var added: [Item] = versions.map { .version($0.row, id: $0.id, isLatest: $0.id == latest) }
-        if let row = present?.row, present?.id == nil, isReversed || !isInterrupted {
-            added.insert(.version(row, id: nil, isLatest: true), at: 0)
+        if present == nil, isReversed ? isWhole : !isInterrupted, let newest = isReversed ? own.last : own.first,
+            newest.row?.isDeleteMarker == true
+        {
+            latest = newest.id
         }
-        items += isReversed ? added.reversed() : added
+        let unversioned = present?.id == nil ? present?.row : nil
+        if let unversioned, !isReversed, !isInterrupted { items.append(.version(unversioned, id: nil, isLatest: true)) }
+        for entry in own {
+            if let row = entry.row { items.append(.version(row, id: entry.id, isLatest: entry.id == latest)) }
+        }
+        if let unversioned, isReversed { items.append(.version(unversioned, id: nil, isLatest: true)) }
     }
 }
 

@@ -11,6 +11,22 @@ private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
     @Test(
         arguments: [
+            "", "a/b", "a/b;swift_version=", "a/b;swift_version=1.5_a", "a/b;swift_version_etag=7;swift_version=2;x=y",
+            "a/b;swift_version=;swift_version=3", "a/b; swift_version=4", "a/b;Swift_Version=5", "a/b;swift_version=x",
+            "a/b;swift_pending=1", "a/b;swift_pending=;x", "a/b;swift_pending=1;swift_checksum=CRC32C",
+        ])
+    func aRowsShortcutsAgreeWithTheWholeType(_ text: String) {
+        let type = StoredType(bytes(text))
+        let row = TableRow(
+            name: VersionName.encode([97], VersionID(Timestamp(ticks: 1))), timestamp: Timestamp(ticks: 1),
+            deleted: false, policy: 0, bytes: 0, count: 0,
+            value: ObjectRowValue(etag: [1, 2], contentType: bytes(text)).encoded())
+        #expect(row.pointerID == type.pointer.flatMap { VersionID(parsing: $0.id) })
+        #expect(row.isPending == type.isPending)
+    }
+
+    @Test(
+        arguments: [
             ("text/plain", "text/plain", nil),
             ("text/plain; charset=utf-8", "text/plain; charset=utf-8", nil),
             ("", "", nil),

@@ -1,4 +1,5 @@
 import Access
+import NIOCore
 package import S3Protocol
 package import StorageWire
 
@@ -92,8 +93,15 @@ extension TableRow {
     /// `nil` if the row's value cannot be decoded.
     package var storedType: StoredType? { (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) } }
 
-    package var isDeleteMarker: Bool { (try? ObjectRowValue(decoding: value))?.contentType == StoredType.deleteMarker }
+    package var isDeleteMarker: Bool { readContentType { $0.elementsEqual(StoredType.deleteMarker) } == true }
 
     /// Whether it is the row of a version that is not committed yet.
-    var isPending: Bool { VersionName.isOne(name) && storedType?.isPending == true }
+    var isPending: Bool { VersionName.isOne(name) && readContentType(StoredType.isPending(_:)) == true }
+
+    /// The version that it points to, if it is the row of a key with versions.
+    var pointerID: VersionID? { readContentType(StoredType.pointerID(in:)) }
+
+    private func readContentType<Value>(_ read: (UnsafeRawBufferPointer) -> Value?) -> Value? {
+        value.withUnsafeReadableBytes { ObjectRowValue.contentType(in: $0).flatMap(read) }
+    }
 }

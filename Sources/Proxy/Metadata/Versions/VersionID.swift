@@ -13,22 +13,24 @@ package struct VersionID: Hashable, Sendable {
     @_specialize(where Text == [UInt8])
     @_specialize(where Text == ArraySlice<UInt8>)
     package init?<Text: Collection<UInt8>>(parsing text: Text) {
-        let parts = text.split(separator: UInt8(ascii: "_"), maxSplits: 1, omittingEmptySubsequences: false)
-        let numbers = parts[0].split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
-        guard let seconds = numbers[0].decimal, seconds <= 9_999_999_999 else { return nil }
+        let time = text.prefix { $0 != UInt8(ascii: "_") }
+        let whole = time.prefix { $0 != UInt8(ascii: ".") }
+        guard let seconds = whole.decimal, seconds <= 9_999_999_999 else { return nil }
         var ticks = seconds * SwiftTimestamp.ticksPerSecond
-        if numbers.count > 1 {
-            guard !numbers[1].isEmpty, numbers[1].allSatisfy(ASCII.isDigit) else { return nil }
+        if whole.endIndex < time.endIndex {
+            let fraction = time[whole.endIndex...].dropFirst()
+            guard !fraction.isEmpty, fraction.allSatisfy(ASCII.isDigit) else { return nil }
             var unit = SwiftTimestamp.ticksPerSecond
-            for digit in numbers[1].prefix(5) {
+            for digit in fraction.prefix(5) {
                 unit /= 10
                 ticks += UInt64(digit - UInt8(ascii: "0")) * unit
             }
         }
         var tieBreak: UInt64 = 0
-        if parts.count > 1 {
-            guard !parts[1].isEmpty, parts[1].count <= 16 else { return nil }
-            for digit in parts[1] {
+        if time.endIndex < text.endIndex {
+            let offset = text[time.endIndex...].dropFirst()
+            guard !offset.isEmpty, offset.count <= 16 else { return nil }
+            for digit in offset {
                 guard let value = ASCII.hexValue(digit) else { return nil }
                 tieBreak = tieBreak << 4 | UInt64(value)
             }
@@ -40,7 +42,16 @@ package struct VersionID: Hashable, Sendable {
     package var text: [UInt8] {
         let tieBreak = timestamp.rawValue & ((1 << Timestamp.tieBreakBits) - 1)
         let ticks = SwiftTimestamp.header(timestamp.ticks)
-        return tieBreak == 0 ? ticks : ticks + [UInt8(ascii: "_")] + Array(String(tieBreak, radix: 16).utf8)
+        guard tieBreak != 0 else { return ticks }
+        let digits = (UInt64.bitWidth - tieBreak.leadingZeroBitCount + 3) / 4
+        return [UInt8](count: ticks.count + 1 + digits) { text in
+            ticks.withUnsafeBytes { text.copyMemory(from: $0) }
+            text[ticks.count] = UInt8(ascii: "_")
+            for place in 0..<digits {
+                let digit = UInt8(truncatingIfNeeded: tieBreak >> (4 * place)) & 15
+                text[text.count - 1 - place] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
+            }
+        }
     }
 }
 
@@ -69,13 +80,15 @@ package enum VersionName {
     /// `nil` for any other name.
     @_specialize(where Name == [UInt8])
     package static func decode<Name: Collection<UInt8>>(_ name: Name) -> (object: [UInt8], id: VersionID)? {
-        let name = Array(name)
+        split(Array(name)).map { (Array($0.object), $0.id) }
+    }
+
+    /// Like `decode`, without copying the object's name.
+    static func split(_ name: [UInt8]) -> (object: ArraySlice<UInt8>, id: VersionID)? {
         guard name.count > digits + 2, name[0] == 0, name[name.count - digits - 1] == 0,
-            let number = name.suffix(digits).decimal
+            let number = name.withUnsafeBytes({ $0.suffix(digits).decimal })
         else { return nil }
-        return (
-            Array(name[1..<(name.count - digits - 1)]), VersionID(Timestamp(rawValue: UInt64.max - number))
-        )
+        return (name[1..<(name.count - digits - 1)], VersionID(Timestamp(rawValue: UInt64.max - number)))
     }
 }
 
