@@ -113,6 +113,13 @@ extension ContainerFacts {
     /// Whether they are still cached. Until then, no deletion of the container can have found it empty.
     func isLeased(at now: NIODeadline) -> Bool { now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent) }
 
+    /// The head of a sharded container whose lease shows that it exists, so that a listing need not read it.
+    func leasedShardedHead(on loop: ReplicaLoop) -> TableHead? {
+        // With eventual consistency, a deletion does not wait for leases.
+        guard head.isSharded, head.put > head.deleted, !loop.cluster.isEventual(head.policy) else { return nil }
+        return isLeased(at: loop.eventLoop.now) ? head : nil
+    }
+
     fileprivate func endLease() { leaseEnd.store(0, ordering: .sequentiallyConsistent) }
 
     /// The places of an object in the container; `nil` when the container's storage policy is not known here yet.
@@ -148,20 +155,18 @@ extension TableHead {
 /// the entry is too old.
 package final class ContainerFactsCache: Sendable {
     private struct State {
-        var entries: [PathHash: (facts: ContainerFacts, expires: NIODeadline)] = [:]
-        /// Accounts that are not deleted, until then.
-        var accounts: [PathHash: (head: TableHead?, expires: NIODeadline)] = [:]
+        var entries = ExpiringEntries<ContainerFacts>(capacity: ContainerFactsCache.maximumEntries)
+        /// Accounts that are not deleted.
+        var accounts = ExpiringEntries<TableHead?>(capacity: ContainerFactsCache.maximumEntries)
         var generation: UInt64 = 0
-
-        mutating func removeEntries() {
-            for entry in entries.values { entry.facts.endLease() }
-            entries.removeAll(keepingCapacity: true)
-        }
     }
 
     private let state = Mutex(State())
     /// What each event loop has used. An entry counts only during its lease, which ends when `state` drops it.
     private let recent = PerLoop<[PathHash: ContainerFacts]> { [:] }
+
+    /// The look-ups that are under way.
+    let lookups = SharedLookups()
 
     /// How long another proxy's change may go unseen.
     package static let lifetime = TimeAmount.seconds(2)
@@ -172,10 +177,7 @@ package final class ContainerFactsCache: Sendable {
 
     package func facts(of container: PathHash, now: NIODeadline) -> ContainerFacts? {
         if let facts = recent.withValue({ $0[container] }), facts.isLeased(at: now) { return facts }
-        let facts: ContainerFacts? = state.withLock { state in
-            guard let entry = state.entries[container], entry.expires > now else { return nil }
-            return entry.facts
-        }
+        let facts = state.withLock { $0.entries.value(for: container, at: now) }
         recent.withValue { recent in
             if recent.count >= Self.maxEntriesPerLoop { recent.removeAll(keepingCapacity: true) }
             recent[container] = facts
@@ -192,9 +194,8 @@ package final class ContainerFactsCache: Sendable {
     package func insert(_ facts: ContainerFacts, generation: UInt64, now: NIODeadline) {
         state.withLock { state in
             guard state.generation == generation else { return }
-            if state.entries.count >= Self.maximumEntries { state.removeEntries() }
             let expires = now + Self.lifetime
-            state.entries.updateValue((facts, expires), forKey: facts.hash)?.facts.endLease()
+            state.entries.insert(facts, for: facts.hash, at: now, until: expires) { $0.endLease() }
             guard facts.head.closure == nil else { return }
             facts.leaseEnd.store(expires.uptimeNanoseconds, ordering: .sequentiallyConsistent)
         }
@@ -202,15 +203,14 @@ package final class ContainerFactsCache: Sendable {
 
     /// The head of an account that is known not to be deleted: it has none before its first container. `nil`: nothing is known.
     package func head(ofAccount account: PathHash, now: NIODeadline) -> TableHead?? {
-        state.withLock { state in state.accounts[account].flatMap { $0.expires > now ? .some($0.head) : nil } }
+        state.withLock { $0.accounts.value(for: account, at: now) }
     }
 
     /// Keeps that an account is not deleted, unless something was written since `generation`.
     package func insert(account: PathHash, head: TableHead?, generation: UInt64, now: NIODeadline) {
         state.withLock { state in
             guard state.generation == generation else { return }
-            if state.accounts.count >= Self.maximumEntries { state.accounts.removeAll(keepingCapacity: true) }
-            state.accounts[account] = (head, now + Self.lifetime)
+            state.accounts.insert(head, for: account, at: now, until: now + Self.lifetime)
         }
     }
 
@@ -218,15 +218,15 @@ package final class ContainerFactsCache: Sendable {
     package func removeAll() {
         state.withLock { state in
             state.generation += 1
-            state.removeEntries()
-            state.accounts.removeAll(keepingCapacity: true)
+            state.entries.removeAll { $0.endLease() }
+            state.accounts.removeAll()
         }
     }
 
     package func remove(_ container: PathHash) {
         state.withLock { state in
             state.generation += 1
-            state.entries.removeValue(forKey: container)?.facts.endLease()
+            state.entries.remove(container)?.endLease()
         }
     }
 }

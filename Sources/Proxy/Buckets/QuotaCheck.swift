@@ -5,7 +5,7 @@ import StorageWire
 /// Applies quotas to the uploads of one request, which all go to one account. Bound to its event loop.
 ///
 /// An upload is checked three times: its announced length before the body, the bytes as they arrive, and its real
-/// size against fresh usage before the commit.
+/// size against the usage before the commit. Far from a quota, `QuotaLeases` save most reads of the usage.
 package final class QuotaCheck {
     private let loop: ProxyLoop
     private let commits: QuotaCommits
@@ -33,7 +33,7 @@ package final class QuotaCheck {
     /// Checks the length that is announced for an upload; 0 if it is unknown.
     func admit(_ length: UInt64, to bucket: ContainerFacts) async throws(OperationError) {
         guard let quotas = quotas(of: bucket) else { return }
-        let usage = try await readUsage(of: bucket, quotas)
+        let usage = try await readUsage(of: bucket, quotas, announced: length)
         admitted = (bucket.hash, quotas.room(with: usage))
         try quotas.refusal(of: length, with: usage).check()
     }
@@ -99,15 +99,23 @@ package final class QuotaCheck {
 
     // MARK: Usage
 
-    /// - Parameter commit: what is written without a further check if the usage leaves room.
+    /// - Parameters:
+    ///   - announced: the length of an upload that is checked again before its commit; 0 if it is unknown.
+    ///   - commit: what is written without a further check if the usage leaves room.
     private func readUsage(
-        of bucket: ContainerFacts, _ quotas: Quotas, toCommit commit: (size: UInt64, ahead: Quota.Usage)? = nil
+        of bucket: ContainerFacts, _ quotas: Quotas, announced: UInt64 = 0,
+        toCommit commit: (size: UInt64, ahead: Quota.Usage)? = nil
     ) async throws(OperationError) -> Quotas.Usage {
         let head = bucket.head
+        let size = commit?.size ?? announced
         var container: Quota.Usage = (0, 0)
         if !quotas.container.isEmpty {
             let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
-            var state = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority)
+            var state = try await read(table, adding: size) { state, spent in
+                // The totals of shards lag anyway. The sums of a single table are exact, so the last check reads them.
+                guard announced > 0 || head.isSharded && state.isSharded else { return false }
+                return QuotaLeases.covers(spent, of: quotas.container, used: (state.bytes, state.count))
+            }
             if let commit, needsRecount(state, of: bucket, quotas.container, commit.size, ahead: commit.ahead) {
                 state = try await loop.replicas.recount(table, state, waits: true)
             }
@@ -116,10 +124,25 @@ package final class QuotaCheck {
         let isFresh = account.map { loop.eventLoop.now - $0.readAt < Self.accountLifetime } ?? false
         if !isFresh, !quotas.account.isEmpty || !quotas.policy.isEmpty {
             let table = TableTarget(cluster: loop.cluster, account: head.account)
-            let state = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority)
+            let state = try await read(table, adding: size) { state, spent in
+                let sum = state.sums.first { $0.policy == quotas.policyIndex }
+                return QuotaLeases.covers(spent, of: quotas.account, used: (state.bytes, state.count))
+                    && QuotaLeases.covers(spent, of: quotas.policy, used: (sum?.bytes ?? 0, sum?.count ?? 0))
+            }
             account = (account?.first ?? state, state, loop.eventLoop.now)
         }
         return usage(container, quotas)
+    }
+
+    /// The state of a table: from its lease if `isCovered` accepts that, and otherwise from its replicas.
+    private func read(_ table: TableTarget, adding size: UInt64, isCovered: (TableState, Quota.Usage) -> Bool)
+        async throws(OperationError) -> TableState
+    {
+        let now = loop.eventLoop.now
+        if let state = commits.leases.spend(size, in: table.hash, now: now, if: isCovered) { return state }
+        let state = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority)
+        commits.leases.note(state, of: table.hash, askedAt: now)
+        return state
     }
 
     /// Where the replicas disagree, the sums are those of one, which may lack uploads whose tickets have ended.

@@ -6,6 +6,16 @@ import Testing
 @testable import Proxy
 
 struct ContainerFactsCacheTests {
+    @Test func aFullCacheDropsOnlyItsOldestEntries() {
+        let (cache, now) = (ContainerFactsCache(), NIODeadline.uptimeNanoseconds(5))
+        let head = TableHead(account: [97], container: [99], policy: 0, created: .never, put: .never)
+        let all = (0..<10_010).map { ContainerFacts(of: PathHash(high: $0, low: $0), head: head) }
+        for facts in all { cache.insert(facts, generation: cache.generation, now: now) }
+        let dropped = all.indices.filter { cache.facts(of: all[$0].hash, now: now) == nil }
+        #expect(dropped == Array(0..<10), "\(dropped.count) were dropped")
+        #expect(all.indices.filter { !all[$0].isLeased(at: now) } == dropped)
+    }
+
     @Test func aLoopsCopyEndsWithTheSharedEntry() {
         let (cache, hash, now) = (ContainerFactsCache(), PathHash(high: 1, low: 2), NIODeadline.uptimeNanoseconds(5))
         func insertAndRead() {
