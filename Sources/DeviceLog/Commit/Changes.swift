@@ -75,10 +75,19 @@ final class Changes {
         return try catalog.table(key) ?? TableState()
     }
 
-    func isFenced(_ key: TableKey) throws(DeviceLogError) -> Bool {
+    /// Whether the table's head refuses a row of this name; see Documentation/formats/table-head.md.
+    func isFenced(_ key: TableKey, name: [UInt8]) throws(DeviceLogError) -> Bool {
         let info = if let index = place(of: key) { tables[index].state.info } else { try catalog.table(key)?.info }
-        guard let info, info.count > 1 else { return false }
-        return info[0] == 2 && info[1] != 0
+        guard let info, info.count > 1, info[0] == 2, info[1] & 0b1111 != 0 else { return false }
+        guard info[1] & 0b11 == 0 else { return true }
+        // A closed shard takes the names through the second of the two bounds that follow its id.
+        var bound = info.prefix(10)
+        for _ in 0..<2 {
+            let start = bound.endIndex + 2
+            guard start <= info.count else { return true }
+            bound = info[start...].prefix(Int(info[start - 2]) << 8 | Int(info[start - 1]))
+        }
+        return bound.lexicographicallyPrecedes(name)
     }
 
     func pending(_ id: UInt64) throws(DeviceLogError) -> PendingEntry? {

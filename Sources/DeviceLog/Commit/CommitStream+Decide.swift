@@ -292,7 +292,7 @@ extension CommitStream {
     // MARK: Tables
 
     private func putRow(_ table: TableKey, _ row: Row, passes barrier: RowBarrier? = nil) throws(DeviceLogError) -> WriteOutcome {
-        if barrier != .fence, try changes.isFenced(table) { return .fenced }
+        if barrier != .fence, try changes.isFenced(table, name: row.name) { return .fenced }
         let key = RowKey(table, row.name)
         let old = try changes.row(key)
         var timestamp = row.timestamp
