@@ -462,7 +462,7 @@ package final class MapService: Sendable {
                     ? known
                     : Peer(
                         host: address.host, port: address.port,
-                        remote: remote(address.host, address.port, encryption, node: node.id))
+                        remote: remote(address.host, address.port, encryption, node: node.id, in: map))
                 peers[node.id]?.remote.use(encryption)
             }
             let gone = state.peers.filter { peers[$0.key]?.remote !== $0.value.remote }.map(\.value.remote)
@@ -474,12 +474,13 @@ package final class MapService: Sendable {
 
     /// Makes new links to all other nodes: one that was called before it was up counts as away for a while.
     func redial(only wanted: String? = nil) {
+        let map = map
         let encryption = LinkEncryption(isOn: map?.encryptsLinks ?? false)
         let gone = state.withLock { state in
             let peers = state.peers.filter { wanted == nil || $0.key == wanted }
             let gone = peers.values.map(\.remote)
             for (id, peer) in peers {
-                state.peers[id]?.remote = remote(peer.host, peer.port, encryption, node: id)
+                state.peers[id]?.remote = remote(peer.host, peer.port, encryption, node: id, in: map)
             }
             return gone
         }
@@ -496,8 +497,14 @@ package final class MapService: Sendable {
     }
 
     /// A node that is reached there.
-    func remote(_ host: String, _ port: Int, _ encryption: LinkEncryption, node: String? = nil) -> any PeerLink {
-        surroundings.connect(host, port, node, encryption)
+    ///
+    /// - Parameter map: whose nodes share the budget of connections.
+    func remote(
+        _ host: String, _ port: Int, _ encryption: LinkEncryption, node: String? = nil, in map: ClusterMap? = nil
+    ) -> any PeerLink {
+        // A node of 1.0 refuses more than 64 handshakes at once.
+        let peers = map.flatMap { $0.formats >= .release1Point1 ? $0.nodes.count - 1 : nil }
+        return surroundings.connect(host, port, node, encryption, peers)
     }
 
     // MARK: Spreading

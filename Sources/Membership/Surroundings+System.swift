@@ -15,10 +15,10 @@ extension Surroundings {
         var surroundings = Surroundings(
             group: group, clock: .system, uptime: .system, storage: storage, threads: SystemThreads(),
             random: random, logger: logger
-        ) { host, port, node, encryption in
+        ) { host, port, node, encryption, peers in
             RemoteNode(
                 host: host, port: port, node: node, group: group, credentials: credentials, encryption: encryption,
-                logger: logger)
+                peers: peers, logger: logger)
         }
         surroundings.awaitName = { _ = NameCache.shared.addresses(of: $0) }
         surroundings.voteHold = voteHold

@@ -6,8 +6,9 @@ package import StorageWire
 
 /// The clocks, disk, network, threads and randomness of a member: the machine's (`system`) or a simulation's.
 package struct Surroundings: Sendable {
-    /// `node` is the id that the peer must have; `nil` accepts any.
-    package typealias Connect = @Sendable (_ host: String, _ port: Int, _ node: String?, LinkEncryption) -> any PeerLink
+    /// `node` is the id that the peer must have; `nil` accepts any. For `peers`, see `WireLimits.links(amongPeers:)`.
+    package typealias Connect =
+        @Sendable (_ host: String, _ port: Int, _ node: String?, LinkEncryption, _ peers: Int?) -> any PeerLink
 
     let group: any EventLoopGroup
     let clock: WallClock

@@ -7,12 +7,27 @@ import Testing
 struct SharedLinkTests {
     @Test func manyEventLoopsShareAFewConnections() async throws {
         var limits = WireLimits()
-        limits.maximumLinks = 2
+        limits.minimumLinks = 2
         let loopback = try await Loopback(limits: limits, threads: 6)
         for eventLoop in Array(loopback.group.makeIterator()) {
             #expect(await loopback.node.ask(.status, on: eventLoop).failure == nil)
         }
         #expect(loopback.server.connections.all == 2)
+        try await loopback.stop()
+    }
+
+    @Test(arguments: [(peers: 2, links: 64), (8, 64), (16, 32), (99, 8)])
+    func peersShareABudgetOfConnections(peers: Int, links: Int) {
+        #expect(min(64, WireLimits().links(amongPeers: peers)) == links)
+    }
+
+    @Test(arguments: [(peers: 2, connections: 12), (128, 8)])
+    func inASmallClusterEachEventLoopHasAConnection(peers: Int, connections: Int) async throws {
+        let loopback = try await Loopback(threads: 12, peers: peers)
+        for eventLoop in Array(loopback.group.makeIterator()) {
+            #expect(await loopback.node.ask(.status, on: eventLoop).failure == nil)
+        }
+        #expect(loopback.server.connections.all == connections)
         try await loopback.stop()
     }
 
@@ -28,7 +43,7 @@ struct SharedLinkTests {
             func received(_ reply: StorageReply, tag: Int) { hasReply = reply.failure == nil }
         }
         var limits = WireLimits()
-        limits.maximumLinks = 1
+        limits.minimumLinks = 1
         let loopback = try await Loopback(limits: limits, threads: 3)
         let (events, freed) = AsyncStream.makeStream(of: Bool.self)
         for eventLoop in Array(loopback.group.makeIterator()) {

@@ -123,7 +123,7 @@ final class Loopback: Sendable {
         limits: WireLimits = WireLimits(), serverLimits: WireLimits? = nil,
         credentials: WireCredentials = Fixture.credentials(),
         clientCredentials: WireCredentials? = nil, encryption: LinkEncryption = .whenAsked,
-        requiresEncryption: Bool = false, threads: Int = 1, logger: Logger = Fixture.silent
+        requiresEncryption: Bool = false, threads: Int = 1, peers: Int? = nil, logger: Logger = Fixture.silent
     ) async throws {
         group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         server = try await StorageServer.start(
@@ -132,7 +132,7 @@ final class Loopback: Sendable {
         ).get()
         node = RemoteNode(
             host: "127.0.0.1", port: server.port, group: group, credentials: clientCredentials ?? credentials,
-            encryption: encryption, limits: limits, logger: logger)
+            encryption: encryption, limits: limits, peers: peers, logger: logger)
     }
 
     func stop() async throws {

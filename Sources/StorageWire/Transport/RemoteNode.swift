@@ -1,7 +1,7 @@
 package import Logging
 package import NIOCore
 
-/// A node reached over TCP: one multiplexed connection per event loop, up to `WireLimits.maximumLinks`, made when the first
+/// A node reached over TCP: one multiplexed connection per event loop, up to `WireLimits.links(amongPeers:)`, made when the first
 /// call needs it.
 ///
 /// When the peer is known to be down, calls fail at once with `unreachable`; when a connection breaks, so do all
@@ -16,18 +16,20 @@ package final class RemoteNode: StorageNode {
     ///   - host: an address or a name.
     ///   - node: the id that the peer must have. If another node responds there, the peer counts as unreachable.
     ///   - group: the loops on which calls are made.
+    ///   - peers: how many nodes this process has links to, which share its budget of connections.
     package init(
         host: String, port: Int, node: String? = nil, group: any EventLoopGroup, credentials: WireCredentials,
-        encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(), logger: Logger
+        encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(), peers: Int? = nil, logger: Logger
     ) {
         let peer = RemoteLink.Peer(host: host, port: port, credentials: credentials, limits: limits, node: node)
         meter = peer.meter
         slowDevices = peer.slowDevices
         misdirection = peer.misdirection
         let loops = Array(group.makeIterator())
+        let count = limits.links(amongPeers: peers)
         // Different peers get different loops.
-        let first = loops.count > limits.maximumLinks ? Int.random(in: loops.indices) : 0
-        links = (loops[first...] + loops[..<first]).prefix(limits.maximumLinks).map {
+        let first = loops.count > count ? Int.random(in: loops.indices) : 0
+        links = (loops[first...] + loops[..<first]).prefix(count).map {
             RemoteLink(peer: peer, encryption: encryption, eventLoop: $0, logger: logger)
         }
     }

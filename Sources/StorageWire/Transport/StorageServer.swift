@@ -34,7 +34,7 @@ package final class StorageServer: Sendable {
     ) -> EventLoopFuture<StorageServer> {
         let door = Door(limits: limits, requiresEncryption: requiresEncryption)
         let bootstrap = ServerBootstrap(group: group)
-            .serverChannelOption(.backlog, value: 256)
+            .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.maxMessagesPerRead, value: 4)

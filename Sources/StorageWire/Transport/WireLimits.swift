@@ -12,10 +12,12 @@ package struct WireLimits: Sendable {
     package var maximumReply = 32 << 20
     /// Connections that a server holds.
     package var maximumConnections = 16_384
-    /// Connections to one peer. Further event loops share them.
-    package var maximumLinks = 8
-    /// Connections of a server that have not yet shown that they know the cluster's key.
-    package var maximumUnauthenticated = 64
+    /// Connections to all peers together; see `links(amongPeers:)`.
+    package var linkBudget = 512
+    /// Connections that one peer gets in any case, if there are as many event loops.
+    package var minimumLinks = 8
+    /// Connections of a server that have not yet shown that they know the cluster's key. All peers may connect at once.
+    package var maximumUnauthenticated = 1024
     /// From the first byte of a connection to mutual proof, as the server sees it.
     package var handshakeTimeout = TimeAmount.seconds(5)
     /// For a connection to a server, and once more for the proof that this is one. Calls wait for both, and SYN is sent again after a second.
@@ -40,6 +42,9 @@ package struct WireLimits: Sendable {
     package var clearLimit = TimeAmount.hours(1)
 
     package init() {}
+
+    /// The most connections to one of so many peers; `nil` if their number is not known. Further event loops share them.
+    package func links(amongPeers peers: Int?) -> Int { max(minimumLinks, peers.map { linkBudget / max(1, $0) } ?? 0) }
 
     /// The channel counts as writable below `lowWater` and no longer above `highWater` bytes.
     static let lowWater = 1 << 20
