@@ -79,10 +79,10 @@ extension ClusterMap {
             try setWeight(weight, of: id)
         case .rebalance(let settled): if settled { previous = nil }
         case .settle(let version):
-            guard version == self.version else {
-                throw MapRefusal("the rings have changed since their data was found where it belongs")
-            }
+            guard version == self.version else { throw .ringsChanged }
             previous = nil
+        case .settleWithout(let devices, let version):
+            self = try PartialSettling(self, without: devices).settled(at: version)
         case .encryptLinks(let isOn):
             encryptsLinks = isOn
             return false

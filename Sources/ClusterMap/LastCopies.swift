@@ -165,8 +165,9 @@ extension MapChange {
         case .removeDevice, .replaceDevice, .removeNode, .forgetNodes, .rebalance(settled: true): true
         // The devices keep what they have until its new holders have it. A policy is removed only when it is empty.
         case .addNode, .moveNode, .drainNode, .addDevice, .drainDevice, .moveDevices, .setWeight, .rebalance, .settle,
-            .encryptLinks, .addPolicy, .changePolicy, .changeSettings, .setCloudDatabase, .setControlPlane,
-            .moveControlRole, .setMaintenance, .describeNode, .setClass, .removePolicy, .finishUpgrade:
+            .settleWithout, .encryptLinks, .addPolicy, .changePolicy, .changeSettings, .setCloudDatabase,
+            .setControlPlane, .moveControlRole, .setMaintenance, .describeNode, .setClass, .removePolicy,
+            .finishUpgrade:
             false
         }
     }

@@ -24,6 +24,8 @@ extension MapChange: Decodable {
         case .setWeight(let id, let weight): return object("set-weight", ["id": id, "weight": weight])
         case .rebalance(let settled): return object("rebalance", ["settled": settled])
         case .settle(let version): return object("settle", ["version": version])
+        case .settleWithout(let devices, let version):
+            return object("settle-without", ["devices": devices, "version": version])
         case .encryptLinks(let isOn): return object("encrypt-links", ["on": isOn])
         case .addPolicy(let policy, let replicas):
             return object("add-policy", ["policy": policy.json, "replicas": replicas])
@@ -72,6 +74,8 @@ extension MapChange: Decodable {
         case "set-weight": self = try .setWeight(id: object["id"], weight: object.weight())
         case "rebalance": self = try .rebalance(settled: object["settled", default: false])
         case "settle": self = try .settle(version: object["version", where: { $0 > 0 }])
+        case "settle-without":
+            self = try .settleWithout(devices: object["devices"], version: object["version", where: { $0 > 0 }])
         case "encrypt-links": self = try .encryptLinks(object["on"])
         case "add-policy":
             let replicas: Int? = try object["replicas", where: { (1...16).contains($0 ?? 1) }]

@@ -28,6 +28,8 @@ package enum MapChange: Equatable, Sendable {
     /// As `rebalance(settled: true)`, if that version of the map is still the newest: it is for the rings of that version that all data was found
     /// where it belongs.
     case settle(version: UInt64)
+    /// The same for the partitions that these devices have no part in; see `PartialSettling`.
+    case settleWithout(devices: [Int], version: UInt64)
     /// Links between nodes have to be encrypted from now on, or need not be.
     case encryptLinks(Bool)
     /// One more storage policy with a ring of its own; without a number, as many replicas as the first one has.
@@ -84,6 +86,8 @@ package struct MapRefusal: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// For a change that was checked against an earlier map.
     package static let overtaken = MapRefusal("the cluster has changed since this was checked: try again")
+
+    static let ringsChanged = MapRefusal("the rings have changed since their data was found where it belongs")
 }
 
 /// The map that a change makes.

@@ -5,7 +5,7 @@ package import StorageWire
 ///
 /// All is settled when every node of the map works with the rings of the map, and for every device both replicators have been through with those
 /// rings and left nothing: it is behind in no partition, and what does not belong on it is where it belongs. A node that does not answer may
-/// have anything, so nothing is settled without it, unless it is removed.
+/// have anything, so the whole is not settled without it, unless it is removed. `PartialSettling` is for the partitions that it has no part in.
 package struct Settling: Sendable {
     /// One device of the map.
     package struct Device: Sendable {

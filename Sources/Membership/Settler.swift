@@ -1,4 +1,4 @@
-import ClusterMap
+package import ClusterMap
 import Logging
 import NIOCore
 package import StorageWire
@@ -7,8 +7,12 @@ import Synchronization
 /// Notices when the data has followed the rings, and has the map say so: then what rested may move, until nothing is left to.
 ///
 /// One node does it, the first of the map that is active and answers; the others see that it does and wait. It asks all nodes for the state of
-/// their devices every few seconds while the map waits for data, a few at a time, and stops at the first that is not settled.
+/// their devices every few seconds while the map waits for data, a few at a time. While a node or a device is absent, the rest can settle: see `PartialSettling`.
 package final class Settler: Sendable {
+    /// Asks a node, which may be this one, whether it has caught up. `then` may be called on any thread.
+    package typealias Confirm =
+        @Sendable (_ node: String, PartialSettling, _ then: @escaping @Sendable (Bool) -> Void) -> Void
+
     private struct State {
         var isBusy = false
         /// No check before it.
@@ -17,6 +21,7 @@ package final class Settler: Sendable {
     }
 
     private let map: MapService
+    private let confirm: Confirm
     private let ownStatus: @Sendable () -> NodeStatus
     private let eventLoop: any EventLoop
     private let state = Mutex(State())
@@ -29,8 +34,9 @@ package final class Settler: Sendable {
     /// Nodes that are asked at once.
     private static let width = 8
 
-    package init(_ map: MapService, ownStatus: @escaping @Sendable () -> NodeStatus) {
+    package init(_ map: MapService, confirm: @escaping Confirm, ownStatus: @escaping @Sendable () -> NodeStatus) {
         self.map = map
+        self.confirm = confirm
         self.ownStatus = ownStatus
         eventLoop = map.eventLoop
     }
@@ -64,25 +70,46 @@ package final class Settler: Sendable {
 
     private func askAll(_ map: ClusterMap) {
         let statuses = NIOLoopBoundBox([String: NodeStatus](), eventLoop: eventLoop)
-        let isOver = NIOLoopBoundBox(false, eventLoop: eventLoop)
         let isComplete = NIOLoopBoundBox(true, eventLoop: eventLoop)
         let isRaisingQuorum = ReplicaGrowth(map).isRaisingQuorum
         BoundedTasks.run(map.nodes.count, width: Self.width, on: eventLoop) { [self] index in
             let node = map.nodes[index]
-            guard !isOver.value || isRaisingQuorum else { return eventLoop.makeSucceededVoidFuture() }
             return status(of: node).map { status in
                 statuses.value[node.id] = status
                 if status == nil { isComplete.value = false }
-                if !Settling.obstacles(node, status, in: map).isEmpty { isOver.value = true }
             }
         }.assumeIsolated().whenComplete { [self] _ in
             if isRaisingQuorum, Settling(map, statuses: statuses.value).lacksDevice {
                 return undoReplicaStep(map)
             }
-            guard !isOver.value, Settling(map, statuses: statuses.value).isSettled else {
-                return end(isComplete: isComplete.value, map)
+            guard Settling(map, statuses: statuses.value).isSettled else {
+                guard let partial = PartialSettling(map, statuses: statuses.value) else {
+                    return end(isComplete: isComplete.value, map)
+                }
+                return settle(partial, with: statuses.value.keys.sorted())
             }
             settle(map)
+        }
+    }
+
+    /// - Parameter nodes: the ids of those that have responded.
+    private func settle(_ partial: PartialSettling, with nodes: [String]) {
+        let haveCaughtUp = NIOLoopBoundBox(true, eventLoop: eventLoop)
+        BoundedTasks.run(nodes.count, width: Self.width, on: eventLoop) { [self] index in
+            guard haveCaughtUp.value else { return eventLoop.makeSucceededVoidFuture() }
+            let promise = eventLoop.makePromise(of: Bool.self)
+            confirm(nodes[index], partial) { promise.succeed($0) }
+            return promise.futureResult.map { if !$0 { haveCaughtUp.value = false } }
+        }.assumeIsolated().whenComplete { [self] _ in
+            guard haveCaughtUp.value else { return end(isComplete: false, partial.map) }
+            map.propose(partial.change) { [self] result in
+                if case .success(let result) = result {
+                    map.logger.notice(
+                        "Replication has caught up where absent devices have no part; those partitions can move again",
+                        metadata: ["version": "\(result.version)", "moved": "\(result.moved.reduce(0, +))"])
+                }
+                end(isComplete: false, partial.map)
+            }
         }
     }
 

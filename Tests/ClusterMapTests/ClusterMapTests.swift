@@ -277,6 +277,7 @@ struct ClusterMapTests {
             .removeNode(name: "bb", force: true), .addDevice(node: "bb", device), .drainDevice(id: 1),
             .removeDevice(id: 1, force: false), .replaceDevice(id: 1, path: "/x"), .setWeight(id: 1, weight: 3),
             .rebalance(settled: true), .rebalance(settled: false), .settle(version: 7),
+            .settleWithout(devices: [1, 4], version: 7),
             .moveDevices([DeviceMove(id: 1, from: "/a", to: "/b")]),
             .encryptLinks(true), .encryptLinks(false), .forgetNodes(names: ["bb", "ccc"]),
             .changeSettings(["read-only": "yes", "read-only.except": ""]),

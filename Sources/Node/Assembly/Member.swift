@@ -276,7 +276,7 @@ package final class Member: Sendable {
             [weak proxy] in
             proxy?.blockedLogBuckets ?? []
         }
-        let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }
+        let settler = Settler.serving(self.map, calls: calls, handler: storage.handler)
         running.withLock {
             $0 = Running(rings: rings, storage: storage, proxy: proxy, settler: settler, users: users, readiness: readiness)
         }

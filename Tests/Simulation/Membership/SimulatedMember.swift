@@ -81,7 +81,7 @@ final class MemberProcess: StorageHandler, @unchecked Sendable {
             group: loop, clock: WallClock { member.ticks(at: world.now) }, uptime: MonotonicClock { world.now },
             storage: member.disk, threads: threads,
             random: Randomness(number: { world.random.next() }, bytes: { cluster.randomBytes($0) }), logger: logger
-        ) { host, port, _, _ in MemberLink(from: member, host: host, port: port, loop: loop, in: cluster) }
+        ) { host, port, _, _, _ in MemberLink(from: member, host: host, port: port, loop: loop, in: cluster) }
         // Every other node sends maps as references to their parts.
         if member.number % 2 == 0 { surroundings.inlineMapBytes = 0 }
         map = try MapService(
@@ -102,7 +102,10 @@ final class MemberProcess: StorageHandler, @unchecked Sendable {
             identity: .object([]), clusterKey: cluster.key,
             usersFile: { [disk = member.disk] in try disk.read(disk.path, limit: .max) ?? [] }, firstKey: { nil })
         let joins = JoinService(secrets: secrets, map: map, workers: threads.makeWorker(waitsForPeers: false))
-        let settler = Settler(map) { [self] in status }
+        let confirm: Settler.Confirm = { [self] node, settling, then in
+            then(cluster.members.contains { $0.id == node && $0.settledVersions.contains(settling.map.version) })
+        }
+        let settler = Settler(map, confirm: confirm) { [self] in status }
         services = (joins, users, settler)
         map.onChange { [self] in follow() }
         follow()

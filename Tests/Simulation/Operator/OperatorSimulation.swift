@@ -247,7 +247,16 @@ package final class OperatorSimulation: SeededRun {
                 send(.rebalance(settled: false))
             } else if settling.isSettled {
                 send(.settle(version: map.version))
+            } else if let partial = PartialSettling(map, statuses: statuses), haveCaughtUp(with: partial) {
+                send(partial.change)
             }
+        }
+    }
+
+    private func haveCaughtUp(with partial: PartialSettling) -> Bool {
+        let responding = statuses
+        return nodes.filter { responding[$0.name] != nil }.allSatisfy {
+            $0.running?.services.handler.hasCaughtUp(with: partial, as: $0.name) == true
         }
     }
 
