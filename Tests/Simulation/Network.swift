@@ -19,6 +19,8 @@ final class Network {
     var encodes = false
     /// Whether requests come more than once.
     var repeats = false
+    /// Counts the requests between nodes for a table's state or rows.
+    fileprivate(set) var tableReads = (states: 0, listings: 0)
     private var links: [Way: Link] = [:]
     /// Decides the distances between the nodes.
     private let geography: UInt64
@@ -296,6 +298,8 @@ final class Peer: StorageNode, @unchecked Sendable {
             call.finish(StorageFailure(.unreachable, "the node is away"))
             return call
         }
+        if case .readTable = request { network.tableReads.states += 1 }
+        if case .listTable = request { network.tableReads.listings += 1 }
         call.begin(request, on: link)
         return call
     }

@@ -96,6 +96,32 @@ struct SiteBacklogTests {
         #expect(replicated.far <= 12 + 4)
     }
 
+    /// On its own, a key would take four listings, each from the two other nodes.
+    @Test func neighboringKeysShareTheirListings() throws {
+        let sites = try Sites(seed: 4)
+        defer { sites.end() }
+        var (running, mostRunning) = (0, 0)
+        let before = sites.home.network.tableReads.listings
+        let (prefix, serve) = try #require(sites.home.outbound.first)
+        let slow: BucketCluster.Server = { [unowned sites] request, then in
+            running += 1
+            mostRunning = max(mostRunning, running)
+            sites.world.after(Simulation.second / 2, in: sites.home.outside) {
+                running -= 1
+                serve(request, then)
+            }
+        }
+        sites.home.outbound.insert(("\(prefix)/key-", slow), at: 0)
+        try sites.upload(Self.keys)
+        try sites.home.wait(for: "the requests") { mostRunning > 0 && running == 0 }
+        sites.rest(seconds: 1)
+        let listings = sites.home.network.tableReads.listings - before
+        #expect(listings < 2 * Self.keys.count, "\(listings) listings")
+        #expect(mostRunning > 32, "\(mostRunning) keys at once")
+        try sites.awaitBacklog(of: 0)
+        #expect(try sites.replicas() == Set(Self.keys))
+    }
+
     @Test(arguments: [false, true])
     func keysThatAreRefusedOrHangStayInTheBacklogAlone(hangs: Bool) throws {
         let sites = try Sites(seed: 2)

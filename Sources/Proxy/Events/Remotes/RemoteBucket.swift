@@ -23,6 +23,8 @@ final class RemoteBucket {
     enum Body {
         case none
         case document([UInt8])
+        /// The caller adds their digest.
+        case bytes([UInt8])
         case stream(length: Int64, open: StreamOpener)
     }
 
@@ -32,8 +34,7 @@ final class RemoteBucket {
     let remote: Remote
     /// Asked before each request.
     var isOpen: () -> Bool = { true }
-    /// Shared by all buckets that this node sends to the remote.
-    var pace = TransferPace()
+    var budget: RemoteBudget
     /// Whether the bucket is a peer that replicates to ours, as of the last `check`.
     private(set) var replicatesBack = false
     /// Its default encryption if that is SSE-KMS, as of the last `readEncryption`.
@@ -67,6 +68,7 @@ final class RemoteBucket {
         self.loop = loop
         self.remote = remote
         self.signer = signer
+        budget = RemoteBudget(loop.executor)
         name = destination.bucket
     }
 
@@ -160,7 +162,8 @@ final class RemoteBucket {
         _ open: StreamOpener, onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
     ) -> any BodyStream {
         guard let rate = remote.rateLimit else { return open(onChunk, onEnd) }
-        return PacedStream(open, rate: rate, on: loop.eventLoop, onChunk: onChunk, onEnd: onEnd) { [pace, loop] in
+        return PacedStream(open, rate: rate, on: loop.eventLoop, onChunk: onChunk, onEnd: onEnd) {
+            [pace = budget.pace, loop] in
             pace.reserve($0, rate: rate, now: loop.eventLoop.now)
         }
     }
@@ -189,7 +192,7 @@ extension RemoteBucket.Body {
     fileprivate var outbound: OutboundRequest.Body {
         switch self {
         case .none: .none
-        case .document(let bytes): .bytes(bytes)
+        case .document(let bytes), .bytes(let bytes): .bytes(bytes)
         case .stream(let length, _): length > 0 ? .streamed(length: length) : .bytes([])
         }
     }

@@ -49,15 +49,17 @@ final class KeyCursor {
     /// Names are read first: a version exists before its key points to it.
     private var listings: [Listing]
     private var partial: KeyRows?
-    private let isOneKey: Bool
+    private let isBusy: Bool
 
     static let maxVersions = 100_000
     private static let page = 256
 
-    /// - Parameter key: the only key to read; `nil` for all of `keys`.
-    init(_ link: ReplicationLink, key: [UInt8]? = nil, keys: KeyRange = KeyRange()) {
+    /// - Parameters:
+    ///   - key: the only key to read; `nil` for all of `keys`.
+    ///   - isBusy: whether the bucket is being written; see `Replicas.fewRows`.
+    init(_ link: ReplicationLink, key: [UInt8]? = nil, keys: KeyRange = KeyRange(), isBusy: Bool = false) {
         self.link = link
-        isOneKey = key != nil
+        self.isBusy = isBusy || key != nil
         let table = link.table.address(0)
         let receipts = Receipt.prefix(of: link.destination)
         let start = key.map { VersionName.prefix(of: $0) } ?? [0]
@@ -112,7 +114,7 @@ final class KeyCursor {
 
     private func fill(_ index: Int) async throws(ReplicationFailure) {
         let query = listings[index].query
-        let rows = isOneKey ? try await link.fewRows(query) : try await link.page(query).rows
+        let rows = isBusy ? try await link.fewRows(query) : try await link.page(query).rows
         listings[index].rows = rows.compactMap(listings[index].keyed)[...]
         listings[index].hasMore = rows.count >= query.limit
         listings[index].query.marker = rows.last?.name ?? []

@@ -25,13 +25,16 @@ final class KeyReplication {
         self.history = history
     }
 
-    /// - Parameter isRepair: whether to check all receipts against the remote first.
+    /// - Parameters:
+    ///   - listed: see `ReplicationLink.rows`.
+    ///   - isRepair: whether to check all receipts against the remote first.
     /// - Returns: the key's `KeyHistory.failure`.
-    static func run(_ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], isRepair: Bool)
+    static func run(_ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], listed: KeyRows?, isRepair: Bool)
         async throws(ReplicationFailure) -> String?
     {
         guard let scope = link.scope(of: key) else { return nil }
-        return try await KeyReplication(link, bucket, key: key, scope, link.history(of: key)).run(isRepair: isRepair)
+        let history = try await link.history(of: key, listed: listed)
+        return try await KeyReplication(link, bucket, key: key, scope, history).run(isRepair: isRepair)
     }
 
     /// Only finds out what has become of interrupted attempts, for a destination that has become a peer since.
@@ -143,9 +146,9 @@ final class KeyReplication {
     /// Deletes the receipts if the key's last version was deleted meanwhile, and returns whether it was. The bucket may
     /// be gone too, and a receipt would bring it back.
     private func withdrawIfDeleted() async -> Bool {
-        guard hasStored, history.versions.last?.isUnderKey != true, await link.lacksVersions(of: key) else {
-            return false
-        }
+        guard hasStored, history.versions.last?.isUnderKey != true,
+            await link.lacksVersions(of: key, last: history.versions.last?.id)
+        else { return false }
         for (id, receipt) in history.receipts {
             try? await bucket.discard("uploadId", receipt.upload, of: key)
             do { try await store(nil, of: id) } catch { break }

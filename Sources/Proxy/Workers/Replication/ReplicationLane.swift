@@ -26,11 +26,13 @@ final class ReplicationLane {
     private let holder: Int
     /// In the order of their keys, which do not overlap.
     private var shares: [ReplicationShare] = []
-    private let slots: TransferSlots
+    private let budget: RemoteBudget
     private var bucket: RemoteBucket?
     /// Until then the remote bucket counts as reachable and versioned.
     private var checkedUntil = NIODeadline.distantPast
     private var pending: ArraySlice<Batch> = []
+    /// For keys of `pending`.
+    private var prefetch: RowPrefetch?
     private var groups = OpenGroups()
     /// Where the sweep continues; `nil` between sweeps.
     private var marker: [UInt8]?
@@ -65,18 +67,21 @@ final class ReplicationLane {
 
     private var loop: ProxyLoop { link.loop }
     private var now: NIODeadline { loop.eventLoop.now }
-    /// Of the `TransferSlots`. A lane takes up to half of them.
+    private var slots: TransferSlots { budget.keys }
+    /// Of `slots`. A lane takes up to half of them.
     private var slotsPerKey: Int {
         // Under a rate limit fewer keys run, so that none crawls into a timeout.
         let streams = (bucket?.remote.rateLimit ?? .max) / Remote.rateLimits.lowerBound
-        return max(link.peer == nil ? 4 : 1, TransferSlots.capacity / streams)
+        // A pace counts keys when they end, so a wide start would overshoot it.
+        let factor = worker.control.settings.pace > 0 ? 4 : 1
+        return max((link.peer == nil ? 4 : 1) * factor, slots.capacity / streams)
     }
-    private var hasRoom: Bool { running.count * slotsPerKey < TransferSlots.capacity / 2 }
+    private var hasRoom: Bool { running.count * slotsPerKey < slots.capacity / 2 }
 
-    init(_ link: ReplicationLink, of worker: ReplicationWorker, holder: Int, slots: TransferSlots) {
+    init(_ link: ReplicationLink, of worker: ReplicationWorker, holder: Int, budget: RemoteBudget) {
         self.link = link
         self.worker = worker
-        self.slots = slots
+        self.budget = budget
         self.holder = holder
         lastWork = link.loop.eventLoop.now
     }
@@ -266,7 +271,7 @@ final class ReplicationLane {
             if retries.allows(at: now) { fail(nil, error) }
             return false
         }
-        bucket?.pace = slots.pace
+        bucket?.budget = budget
         bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.holdsLeases } ?? false }
         (retries, checkedUntil) = (RetrySchedule(), .distantPast)
         nextIdleCheck = .distantPast
@@ -286,9 +291,7 @@ final class ReplicationLane {
     private func pump() {
         while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), hasRoom, groups.hasRoom {
             guard let batch = pending.first else { return refill() }
-            guard let share = share(of: batch.key), share.lease.isHeld, running[batch.key] == nil,
-                retries.allows(batch.key, at: now), !unsettled.contains(batch.key)
-            else {
+            guard let share = share(ofReady: batch.key) else {
                 pending.removeFirst()
                 dissolve(groups.finish(batch.entries, areSent: false))
                 continue
@@ -299,14 +302,32 @@ final class ReplicationLane {
             // What a repair sends depends on whether the remote replicates back by now.
             let margin = batch.isRepair ? Self.checkInterval - Self.busyInterval : .zero
             guard now + margin < checkedUntil else { return holdSweep { [self] in await check(bucket) } }
+            let rows = prefetch(from: batch.key)
             pending.removeFirst()
             running[batch.key] = share
             if link.peer != nil {
                 followUntil = now + Self.followDuration
                 share.activeUntil = followUntil
             }
-            loop.executor.spawn { [self, slotsPerKey] in await run(batch, to: bucket, slots: slotsPerKey) }
+            loop.executor.spawn { [self, slotsPerKey] in await run(batch, rows, to: bucket, slots: slotsPerKey) }
         }
+    }
+
+    /// The share of a key that may begin now.
+    private func share(ofReady key: [UInt8]) -> ReplicationShare? {
+        guard let share = share(of: key), share.lease.isHeld, running[key] == nil, retries.allows(key, at: now),
+            !unsettled.contains(key)
+        else { return nil }
+        return share
+    }
+
+    /// What reads the rows of the first pending key, together with those of the next ones.
+    private func prefetch(from key: [UInt8]) -> RowPrefetch? {
+        if let prefetch, prefetch.covers(key) { return prefetch }
+        guard prefetch?.isSparse != true, pending.count >= RowPrefetch.minKeys else { return nil }
+        let keys = pending.prefix(RowPrefetch.maxKeys).map(\.key).filter { share(ofReady: $0) != nil }
+        prefetch = RowPrefetch(link, keys: keys)
+        return prefetch
     }
 
     /// Lets no further key begin until `step` has ended.
@@ -369,6 +390,7 @@ final class ReplicationLane {
         let rows = page.rows.filter { !open.contains($0.name) }
         let entries = rows.flatMap { BacklogEntry.all(in: $0, of: link.destination) }
         groups.open(entries)
+        prefetch = nil
         var byKey = Dictionary(grouping: entries, by: \.key)
         pending =
             entries.compactMap { entry in
@@ -391,12 +413,13 @@ final class ReplicationLane {
 
     // MARK: One key
 
-    private func run(_ batch: Batch, to bucket: RemoteBucket, slots count: Int) async {
+    private func run(_ batch: Batch, _ prefetch: RowPrefetch?, to bucket: RemoteBucket, slots count: Int) async {
         await slots.acquire(count)
+        let listed = await prefetch?.take(batch.key)
         await loop.takeTurn()
         var isSent = false
         do {
-            try await replicate(batch, over: link, to: bucket)
+            try await replicate(batch, listed, over: link, to: bucket)
             isSent = true
             retries.succeed(batch.key)
             _ = worker.control.step(1)
@@ -413,15 +436,16 @@ final class ReplicationLane {
     /// Brings a key up to date, and then deletes those of its entries that are in no group.
     ///
     /// - Parameter link: stays the same throughout, even if the rules change.
-    private func replicate(_ batch: Batch, over link: ReplicationLink, to bucket: RemoteBucket)
+    private func replicate(_ batch: Batch, _ listed: KeyRows?, over link: ReplicationLink, to bucket: RemoteBucket)
         async throws(ReplicationFailure)
     {
         guard bucket.isOpen() else { throw RemoteBucket.closed }
         let failure: String?
         if link.peer == nil {
-            failure = try await KeyReplication.run(link, bucket, key: batch.key, isRepair: batch.isRepair)
+            failure = try await KeyReplication.run(
+                link, bucket, key: batch.key, listed: listed, isRepair: batch.isRepair)
         } else {
-            let outcome = try await PeerReplication.run(link, bucket, key: batch.key, batch.entries)
+            let outcome = try await PeerReplication.run(link, bucket, key: batch.key, listed: listed, batch.entries)
             if outcome.isUnsettled { unsettled.insert(batch.key) }
             failure = outcome.failure
         }

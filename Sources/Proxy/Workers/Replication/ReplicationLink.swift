@@ -170,8 +170,8 @@ struct ReplicationLink {
 
     // MARK: Keys
 
-    func history(of key: [UInt8]) async throws(ReplicationFailure) -> KeyHistory {
-        let (rows, nullID) = try await rows(of: key)
+    func history(of key: [UInt8], listed: KeyRows? = nil) async throws(ReplicationFailure) -> KeyHistory {
+        let (rows, nullID) = try await rows(of: key, listed: listed)
         let history = KeyHistory(rows, nullID: nullID, now: now)
         guard rows.name == nil, history.versions.last?.isImpliedMarker == true else { return history }
         // Only the key's tombstone shows since when it has had no row. If the key exists, its row is on the way.
@@ -182,8 +182,12 @@ struct ReplicationLink {
     }
 
     /// A key's rows, and the id of the `null` version that is stored under it.
-    func rows(of key: [UInt8]) async throws(ReplicationFailure) -> (rows: KeyRows, nullID: VersionID?) {
-        let rows = try await KeyCursor(self, key: key).next().first ?? KeyRows(key: key)
+    ///
+    /// - Parameter listed: the rows, if a `RowPrefetch` has read them.
+    func rows(of key: [UInt8], listed: KeyRows?) async throws(ReplicationFailure) -> (rows: KeyRows, nullID: VersionID?)
+    {
+        let rows =
+            if let listed { listed } else { try await KeyCursor(self, key: key).next().first ?? KeyRows(key: key) }
         guard rows.versions.count <= KeyCursor.maxVersions else {
             throw ReplicationFailure(.refused, "the key has more than \(KeyCursor.maxVersions) versions")
         }
@@ -193,7 +197,14 @@ struct ReplicationLink {
     }
 
     /// Whether the listing has no version of a key. Returns `false` if it cannot be read.
-    func lacksVersions(of key: [UInt8]) async -> Bool {
+    ///
+    /// - Parameter last: a version that was listed. While no replica has its tombstone, its row is still there.
+    func lacksVersions(of key: [UInt8], last: VersionID?) async -> Bool {
+        if let last, let place = try? target(VersionName.encode(key, last)),
+            (try? await loop.records.newestHead(place)) != nil
+        {
+            return false
+        }
         let query = ListTable(table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key))
         return (try? await fewRows(query))?.isEmpty == true
     }

@@ -31,7 +31,7 @@ package final class ReplicationWorker: @unchecked Sendable {
     /// By the names of their leases, as are the figures.
     private var lanes: [String: ReplicationLane] = [:]
     private let figures = Mutex<[String: Figures]>([:])
-    private var slots: [String: TransferSlots] = [:]
+    private var budgets: [String: RemoteBudget] = [:]
 
     /// A new configuration is noticed within this time.
     private static let maxInterval = TimeAmount.seconds(10)
@@ -95,9 +95,9 @@ package final class ReplicationWorker: @unchecked Sendable {
                 lane.add(table: table ?? ShardLayout.root, keys: keys)
                 continue
             }
-            let shared = slots[link.destination.remote] ?? TransferSlots(walk.loop.executor)
-            slots[link.destination.remote] = shared
-            let lane = ReplicationLane(link, of: self, holder: Int(holder), slots: shared)
+            let shared = budgets[link.destination.remote] ?? RemoteBudget(walk.loop.executor)
+            budgets[link.destination.remote] = shared
+            let lane = ReplicationLane(link, of: self, holder: Int(holder), budget: shared)
             lanes[name] = lane
             lane.add(table: table ?? ShardLayout.root, keys: keys)
             lane.start()

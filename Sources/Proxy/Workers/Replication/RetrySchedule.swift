@@ -53,32 +53,3 @@ struct RetrySchedule {
         keyProblem = "\(String(decoding: key, as: UTF8.self).debugDescription): \(failure)"
     }
 }
-
-/// Limits the keys that a node sends to one remote at once. Buckets get their turns in order. Bound to its event loop.
-final class TransferSlots {
-    let pace = TransferPace()
-    private let executor: LoopExecutor
-    private var free = capacity
-    private var waiting = CircularBuffer<(count: Int, start: () -> Void)>()
-
-    static let capacity = 64
-
-    init(_ executor: LoopExecutor) { self.executor = executor }
-
-    /// - Parameter count: at most `capacity`.
-    func acquire(_ count: Int) async {
-        await executor.wait(until: { start in
-            waiting.append((count, start))
-            release(0)
-        })
-    }
-
-    func release(_ count: Int) {
-        free += count
-        while let next = waiting.first, next.count <= free {
-            waiting.removeFirst()
-            free -= next.count
-            next.start()
-        }
-    }
-}

@@ -60,15 +60,27 @@ struct VersionBody {
     func md5(of part: PartLayout.Part) async throws(ReplicationFailure) -> [UInt8] {
         if let md5 = part.md5, ciphertext == nil { return md5 }
         let digest = BodyDigest()
+        try await read(part) { digest.update($0) }
+        return digest.finish()
+    }
+
+    /// For a short part.
+    func bytes(of part: PartLayout.Part) async throws(ReplicationFailure) -> [UInt8] {
+        var bytes: [UInt8] = []
+        if !part.range.isEmpty { try await read(part) { bytes += $0.readableBytesView } }
+        return bytes
+    }
+
+    private func read(_ part: PartLayout.Part, onChunk: @escaping (ByteBuffer) -> Void) async throws(ReplicationFailure)
+    {
         var reading: (any BodyStream)?
         let isWhole: Bool = await link.loop.executor.wait { end in
-            reading = stream(part.range)({ digest.update($0) }, end)
+            reading = stream(part.range)(onChunk, end)
             reading?.open { $0 ? reading?.resume() : end(false) }
         }
         await link.loop.takeTurn()
         reading.take()?.cancel()
         guard isWhole else { throw RemoteBucket.unreadableBody }
-        return digest.finish()
     }
 
     // MARK: After a failed read

@@ -70,10 +70,19 @@ struct VersionUpload {
         -> HTTPClientResponse
     {
         let part = layout.parts[index]
+        let streams = part.range.count > RemoteBudget.maxBufferedBody ? bucket.budget.streams : nil
+        await streams?.acquire(1)
+        defer { streams?.release(1) }
+        guard bucket.isOpen() else { throw RemoteBucket.closed }
         var request = request
         request.headers += replicaHeaders(try await body.ciphertext(ofPart: index, part))
         request.headers.append(.contentMD5(try await body.md5(of: part)))
-        request.body = .stream(length: Int64(part.range.count), open: body.stream(part.range))
+        // A stream passes between the event loop and the HTTP client's thread several times. Only a stream is paced.
+        if streams == nil, bucket.remote.rateLimit == nil {
+            request.body = .bytes(try await body.bytes(of: part))
+        } else {
+            request.body = .stream(length: Int64(part.range.count), open: body.stream(part.range))
+        }
         return try await bucket.send(request)
     }
 

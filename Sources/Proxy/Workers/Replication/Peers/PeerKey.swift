@@ -15,8 +15,8 @@ struct PeerKey {
 
     var versions: VersionedKey { VersionedKey(link.loop, plan) }
 
-    func history() async throws(ReplicationFailure) -> PeerHistory {
-        let (rows, nullID) = try await link.rows(of: key)
+    func history(listed: KeyRows? = nil) async throws(ReplicationFailure) -> PeerHistory {
+        let (rows, nullID) = try await link.rows(of: key, listed: listed)
         return PeerHistory(rows, nullID: nullID)
     }
 

@@ -36,9 +36,10 @@ final class PeerReplication {
             entries.compactMap { entry in entry.deleted.map { ($0, entry.time) } }, uniquingKeysWith: max)
     }
 
-    static func run(_ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], _ entries: [BacklogEntry])
-        async throws(ReplicationFailure) -> Outcome
-    {
+    /// - Parameter listed: see `ReplicationLink.rows`.
+    static func run(
+        _ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], listed: KeyRows?, _ entries: [BacklogEntry]
+    ) async throws(ReplicationFailure) -> Outcome {
         guard let scope = link.scope(of: key) else {
             // A scan finds everything but deletions once the rule is enabled again.
             if link.rules.firstRule(for: key, to: link.destination) != nil,
@@ -49,7 +50,7 @@ final class PeerReplication {
             return Outcome()
         }
         let peer = PeerKey(link: link, bucket: bucket, plan: try link.plan(key), scope: scope)
-        return try await PeerReplication(peer, peer.history(), entries).run()
+        return try await PeerReplication(peer, peer.history(listed: listed), entries).run()
     }
 
     private func run() async throws(ReplicationFailure) -> Outcome {
@@ -70,21 +71,18 @@ final class PeerReplication {
             try await KeyReplication.reconcile(peer)
             try await readAgain()
         }
-        await link.loop.takeTurn()
         try await checkPointer()
         await link.loop.takeTurn()
         try await sendVersions()
-        await link.loop.takeTurn()
         try await sendDeletions()
-        await link.loop.takeTurn()
         try await forgetOrphans()
-        await link.loop.takeTurn()
     }
 
     /// Deletes the new receipts if the key's last version was deleted meanwhile, and returns whether it was. The bucket
     /// may be gone too, and a receipt would bring it back.
     private func withdrawIfDeleted() async -> Bool {
-        guard !stored.isEmpty, !history.versions.contains(where: \.isUnderKey), await link.lacksVersions(of: peer.key)
+        guard !stored.isEmpty, !history.versions.contains(where: \.isUnderKey),
+            await link.lacksVersions(of: peer.key, last: history.versions.last?.id)
         else { return false }
         for id in stored.keys {
             do { try await link.store(nil, of: peer.key, id) } catch { break }
