@@ -3,6 +3,7 @@ import DeviceLog
 import NIOCore
 import Ring
 import StorageWire
+import Synchronization
 
 /// What other replicators ask.
 extension ContainerServer {
@@ -19,6 +20,36 @@ extension ContainerServer {
         // Clients wait for `hasLeft`, just when the background is busy giving partitions away.
         let isAwaited = !query.mustBeForeign.isEmpty && query.limit == 1
         log.reply(to: call, inBackground: !isAwaited) { .replication(.tables(try log.summaries(query))) }
+    }
+
+    func compare(_ request: TableComparison, call: ServerCall) {
+        switch request {
+        case .partitions(let query):
+            guard let log = devices[query.device] else {
+                return call.reply(.failed(StorageFailure(.noDevice, "device \(query.device) is not on this node")))
+            }
+            guard let replicator = replicator.withLock({ $0 }), let ring = replicator.rings()[query.kind] else {
+                return call.reply(.failed(StorageFailure(.closing, "no replicator is running")))
+            }
+            let digests = replicator.digests[query.device, query.kind]
+            log.reply(to: call, inBackground: true) { try digests.current(in: log, ring).reply(to: query) }
+        case .recentRows(let query):
+            guard let log = device(query.table, call: call) else { return }
+            log.reply(to: call, inBackground: true) {
+                let recent = try RecentRows(of: query.table.key, in: log)
+                let known = Set(query.names)
+                let added = recent.names(limit: query.limit, explaining: query.difference).filter { !known.contains($0) }
+                guard let (rows, rest) = try recent.split(at: query.names + added, in: log) else {
+                    return .failed(StorageFailure(.busy, "the table changes too fast"))
+                }
+                let found = rows.map { row in
+                    TableRow(
+                        name: row.name, timestamp: Timestamp(rawValue: row.timestamp), deleted: row.deleted,
+                        policy: row.bucket, bytes: row.bytes, count: row.count, value: row.value)
+                }
+                return .replication(.comparedTables(.recentRows(added: added, rows: found, rest: rest)))
+            }
+        }
     }
 
     func rows(_ query: RowDigestQuery, call: ServerCall) {
@@ -38,23 +69,32 @@ extension TableSummary {
 extension DeviceLog {
     func summaries(_ query: TableQuery) throws -> TablePage {
         var page = TablePage(tables: [], isWhole: true)
-        func add(_ summary: TableSummary) -> Bool {
-            guard summary.hash <= query.range.last else { return false }
+        try forEachSummary(query) { summary in
             page.isWhole = page.tables.count < query.limit
             if page.isWhole { page.tables.append(summary) }
             return page.isWhole
         }
-        let kind = TableAddress(device: query.device, kind: query.kind, hash: query.range.first).key.kind
-        // A client may be waiting for one table, and must not wait for a walk through all.
-        if query.limit == 1 || query.range.first == query.range.last {
-            try tables(kind, from: query.range.first, through: query.range.last) { add(TableSummary($0, $1, $2)) }
-        } else {
-            let all = IndexSelection("summaries", tables: kind) { _, table, info, stats in
-                TableSummary(table.hash, info, stats)
-            }
-            try all.forEach(in: self, from: query.range.first) { add($1) }
-        }
         return page
+    }
+
+    /// Visits the tables in the query's range, until `visit` returns false. Blocks.
+    func forEachSummary(_ query: TableQuery, _ visit: (TableSummary) -> Bool) throws {
+        let range = query.range
+        let kind = TableAddress(device: query.device, kind: query.kind, hash: range.first).key.kind
+        // A client may be waiting for one table, and must not wait for a walk through all.
+        guard query.limit != 1, range.first != range.last else {
+            return try tables(kind, from: range.first, through: range.last) { visit(TableSummary($0, $1, $2)) }
+        }
+        let all = IndexSelection("summaries", tables: kind) { _, table, info, stats in
+            TableSummary(table.hash, info, stats)
+        }
+        // A partition has few tables, so the pages begin small.
+        var (next, limit) = (Optional(range.first), 16)
+        while let first = next, first <= range.last {
+            let page = try all.page(of: self, from: first, limit: limit)
+            guard page.entries.allSatisfy({ $0.hash <= range.last && visit($0.value) }) else { return }
+            (next, limit) = (page.next, min(4 * limit, 1_024))
+        }
     }
 
     func rowDigests(_ query: RowDigestQuery) throws(DeviceLogError) -> RowDigestPage {

@@ -30,6 +30,8 @@ final class MisplacedTables: @unchecked Sendable {
     private let eventLoop: any EventLoop
     /// State of a misplaced table when a primary had last taken it.
     private var given: [Place: TableSummary] = [:]
+    /// By device, the foreign partitions that have nothing left to give, as long as their digests and the ring stay.
+    private var finished: [UInt16: [StorageWire.TableKind: (ring: Ring, digests: [UInt32: UInt64])]] = [:]
 
     private static let timeout = TimeAmount.seconds(30)
     private static let width = 4
@@ -45,13 +47,19 @@ final class MisplacedTables: @unchecked Sendable {
 
     /// On the event loop; never fails.
     func run(
-        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring,
+        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ digests: TableDigests.Snapshot,
         pause: @escaping @Sendable () -> TimeAmount?
     ) -> EventLoopFuture<Remainder> {
         var remainder = Remainder()
-        let query = TableQuery(device: device, kind: kind, range: .all, limit: .max)
+        let ring = digests.ring
+        let known = finished[device]?[kind].flatMap { $0.ring === ring ? $0.digests : nil } ?? [:]
+        let partitions = digests.foreign.filter { known[$0.key] != $0.value }.keys.sorted()
+        guard !partitions.isEmpty else { return eventLoop.makeSucceededFuture(remainder) }
+        var done = digests.foreign
         let found = log.workers.run(on: eventLoop) {
-            try log.summaries(query).tables.filter { !ring.primaries(of: $0.hash).contains(Int(device)) }
+            try HashRange.of(partitions, partPower: ring.partPower, from: HashRange.all.first).flatMap {
+                try log.summaries(TableQuery(device: device, kind: kind, range: $0, limit: .max)).tables
+            }
         }
         return found.assumeIsolated().flatMap { [self] tables in
             BoundedTasks.run(tables.count, width: Self.width, on: eventLoop, pause: pause) {
@@ -65,8 +73,12 @@ final class MisplacedTables: @unchecked Sendable {
                 }.assumeIsolated().map { isGiven, hasRows in
                     if !isGiven { remainder.tables += 1 }
                     if hasRows { remainder.hasRows = true }
+                    if !isGiven || summary.rows != 0 { done[UInt32(ring.partition(of: summary.hash))] = nil }
                 }.nonisolated()
-            }.assumeIsolated().map { remainder }.nonisolated()
+            }.assumeIsolated().map { [self] in
+                finished[device, default: [:]][kind] = (ring, done)
+                return remainder
+            }.nonisolated()
         }.flatMapErrorThrowing { _ in Remainder(isComplete: false) }.nonisolated()
     }
 

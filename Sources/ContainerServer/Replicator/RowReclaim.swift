@@ -16,16 +16,25 @@ final class RowReclaim: @unchecked Sendable {
     /// From a deletion until no write that is older can still be on its way; more than clocks are apart.
     private let settling: TimeAmount
     private var lastRuns: [Place: NIODeadline] = [:]
+    /// The tables in which the last run found no deletion old enough. They are not read again until that can differ.
+    private var waiting: [Place: [PathHash: Waiting]] = [:]
     /// On all replicas, since the start.
     private(set) var reclaimed: Int64 = 0
 
     private static let timeout = TimeAmount.seconds(30)
     /// Tables that are looked at in one go.
     private static let page = 1_024
+    /// For each device.
+    private static let maxWaiting = 65_536
 
     private struct Place: Hashable {
         var device: UInt16
         var kind: StorageWire.TableKind
+    }
+
+    fileprivate struct Waiting {
+        var digest: UInt64
+        var oldestDeletion: Timestamp
     }
 
     /// The work on one device.
@@ -36,6 +45,8 @@ final class RowReclaim: @unchecked Sendable {
         var ring: Ring
         /// Deletions that are as new stay.
         var before: Timestamp
+        /// As the run before has left it.
+        var waiting: [PathHash: Waiting]
     }
 
     init(
@@ -67,7 +78,8 @@ final class RowReclaim: @unchecked Sendable {
             guard let age else { return eventLoop.makeSucceededVoidFuture() }
             let ticks = UInt64((settling + age).nanoseconds / 10_000)
             let before = Timestamp(ticks: now().ticks - min(now().ticks, ticks))
-            let run = Run(device: device, kind: kind, log: log, ring: ring, before: before)
+            let known = waiting.removeValue(forKey: place) ?? [:]
+            let run = Run(device: device, kind: kind, log: log, ring: ring, before: before, waiting: known)
             return reclaim(run, from: HashRange.all.first).flatMapError { [self] _ in
                 eventLoop.makeSucceededVoidFuture()
             }
@@ -77,7 +89,11 @@ final class RowReclaim: @unchecked Sendable {
     private func reclaim(_ run: Run, from first: PathHash) -> EventLoopFuture<Void> {
         run.log.workers.run(on: eventLoop) { try run.log.tables(run, from: first, limit: Self.page) }
             .flatMap { [self] page in
-                BoundedTasks.run(page.tables.count, width: 1, on: eventLoop) { [self] in
+                let place = Place(device: run.device, kind: run.kind)
+                if waiting[place]?.count ?? 0 < Self.maxWaiting {
+                    waiting[place, default: [:]].merge(page.waiting) { $1 }
+                }
+                return BoundedTasks.run(page.tables.count, width: 1, on: eventLoop) { [self] in
                     var own = run
                     if let limit = page.tables[$0].before { own.before = min(own.before, limit) }
                     return reclaim(own, page.tables[$0].hash, after: nil)
@@ -137,34 +153,58 @@ final class RowReclaim: @unchecked Sendable {
 }
 
 extension DeviceLog {
-    /// The tables with deleted rows of which the device is the first primary, each with the time after which its deletions are still to be told to another store, and
-    /// where to go on; nil: that was all. Blocks.
-    fileprivate func tables(
-        _ run: RowReclaim.Run, from first: PathHash, limit: Int
-    ) throws -> (tables: [(hash: PathHash, before: Timestamp?)], next: PathHash?) {
-        var found: [(hash: PathHash, before: Timestamp?)] = []
+    fileprivate struct ReclaimPage {
+        /// Each with the time after which its deletions are still to be sent to another store.
+        var tables: [(hash: PathHash, before: Timestamp?)] = []
+        var waiting: [PathHash: RowReclaim.Waiting] = [:]
+        /// `nil` after the last page.
+        var next: PathHash?
+    }
+
+    /// The tables with deleted rows of which the device is the first primary. Blocks.
+    fileprivate func tables(_ run: RowReclaim.Run, from first: PathHash, limit: Int) throws -> ReclaimPage {
         let kind = TableAddress(device: run.device, kind: run.kind, hash: first).key.kind
-        let withDeletedRows = IndexSelection<Void>("with deleted rows", tables: kind) { log, table, _, _ in
+        let withDeletedRows = IndexSelection<UInt64>("with deleted rows", tables: kind) { log, table, _, stats in
             var hasRow = false
             try log.scan(table, kind: .deleted, from: .first) { _, _ in
                 hasRow = true
                 return .stop
             }
-            return hasRow ? () : nil
+            return hasRow ? stats.digest : nil
         }
         let page = try withDeletedRows.page(of: self, from: first, limit: limit)
-        for (hash, _) in page.entries where run.ring.primaries(of: hash).deviceIDs.first == run.device {
+        var found = ReclaimPage(next: page.next)
+        for (hash, digest) in page.entries where run.ring.primaries(of: hash).deviceIDs.first == run.device {
+            let table = TableKey(kind: kind, hash: hash)
             var before: Timestamp?
-            if let info = try tableInfo(TableKey(kind: kind, hash: hash)).info,
-                ShardState.isIn(info) || TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info)
+            if let info = try tableInfo(table).info, ShardState.isIn(info) || TableHead.mayBeSynced(info),
+                let head = try? TableHead(decoding: info)
             {
                 before = head.unsentDeletions
                 // A copy from the tables that it has replaced may still be on its way.
                 if let activated = head.sharding?.activated, activated >= run.before { continue }
             }
-            found.append((hash, before))
+            let bound = min(run.before, before ?? run.before)
+            let known = run.waiting[hash].flatMap { $0.digest == digest ? $0.oldestDeletion : nil }
+            // An unreadable table must not hold up the others.
+            guard let oldest = known ?? (try? oldestDeletion(in: table, unlessBefore: bound)) else { continue }
+            if oldest < bound {
+                found.tables.append((hash, before))
+            } else {
+                found.waiting[hash] = RowReclaim.Waiting(digest: digest, oldestDeletion: oldest)
+            }
         }
-        return (found, page.next)
+        return found
+    }
+
+    /// Stops at the first deletion that is before `bound`.
+    private func oldestDeletion(in table: TableKey, unlessBefore bound: Timestamp) throws(DeviceLogError) -> Timestamp {
+        var oldest = UInt64.max
+        try scan(table, kind: .deleted, from: .first) { _, row in
+            oldest = min(oldest, row.timestamp)
+            return oldest < bound.rawValue ? .stop : .next
+        }
+        return Timestamp(rawValue: oldest)
     }
 
     /// Which of the rows are here, deleted at that time. Blocks.

@@ -3,7 +3,9 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Merges a table of another device into the one of this node's: its head, and those rows of each chunk that differs that are newer there.
+/// Merges a table of another device into the one of this node's: its head, and the rows that are newer there.
+///
+/// It looks among the recently changed rows first. If the others differ too, it compares all rows in chunks.
 ///
 /// Unchecked: bound to its event loop.
 final class TableFetch: @unchecked Sendable {
@@ -14,15 +16,22 @@ final class TableFetch: @unchecked Sendable {
     private let server: ContainerServer
     private let eventLoop: any EventLoop
     private(set) var rows = 0
+    /// Rows of the other device that were compared; a chunk counts as full.
+    private(set) var comparedRows = 0
+    /// Whether the other device knows `TableComparison`.
+    var comparesRecentRows = false
     /// Set if rows are compared with their objects first.
     var check: RowCheck?
     private var head: TableHead?
+    private var otherDigest: UInt64 = 0
     /// Whether the check has left rows for a later pass.
     private var hasLeftRows = false
 
     private static let timeout = TimeAmount.seconds(30)
     /// Differing chunks whose rows are asked for at once.
     private static let width = 4
+    /// The recently changed rows that each side names, round by round.
+    private static let windows = [4, 4, 64, 64, 1_024, 1_024]
 
     private struct Failure: Error {
         var failure: StorageFailure
@@ -49,13 +58,13 @@ final class TableFetch: @unchecked Sendable {
     ///   - needsRows: a head without rows only updates one that is here.
     func run(isGiven: Bool, needsRows: Bool = false) -> EventLoopFuture<Bool> {
         mergeHead(needsRows: needsRows).flatMap { [self] in
-            log.workers.run(on: eventLoop) { [log, own] in ShardState.stage(of: try log.tableInfo(own.key).info) }
-        }.flatMap { [self] stage in
-            guard stage != .retired || isGiven else { return eventLoop.makeSucceededVoidFuture() }
-            return compare(deleted: false, after: []).flatMap { [self] in
-                // Not beside the first: a row that is live on one side and deleted on the other would travel twice.
-                compare(deleted: true, after: [])
+            log.workers.run(on: eventLoop) { [log, own] in try log.tableInfo(own.key) }
+        }.flatMap { [self] info, stats in
+            guard ShardState.stage(of: info) != .retired || isGiven, stats.digest != otherDigest else {
+                return eventLoop.makeSucceededVoidFuture()
             }
+            guard comparesRecentRows, stats.digest != 0, otherDigest != 0 else { return compareAll() }
+            return compareRecent(round: 0, difference: stats.digest ^ otherDigest)
         }.map { [self] in
             // Its account hears of it.
             if own.kind == .container { server.changes.insert(own) }
@@ -71,6 +80,7 @@ final class TableFetch: @unchecked Sendable {
             guard case .table(let table) = reply else { throw Self.failure(reply) }
             return table
         }.flatMap { [self] table in
+            otherDigest = table.digest
             guard let head = table.head, let theirs = try? TableHead(decoding: head) else {
                 return eventLoop.makeSucceededVoidFuture()
             }
@@ -85,13 +95,51 @@ final class TableFetch: @unchecked Sendable {
 
     // MARK: Rows
 
+    /// Both sides name rows that changed lately. If the digests of all other rows are equal, those are the only
+    /// differences. If not, the next round looks for a change that explains what is left, or names more rows.
+    private func compareRecent(round: Int, difference: UInt64) -> EventLoopFuture<Void> {
+        guard round < Self.windows.count else { return compareAll() }
+        let limit = Self.windows[round]
+        return log.workers.run(on: eventLoop) { [log, own] in
+            let recent = try RecentRows(of: own.key, in: log)
+            return (recent, recent.names(limit: limit, explaining: difference))
+        }.flatMap { [self] recent, names in
+            let query = TableComparison.RecentRowsQuery(table: other, names: names, limit: limit, difference: difference)
+            return node.ask(.replication(.compareTables(.recentRows(query))), within: Self.timeout, on: eventLoop)
+                .flatMap { [self] reply in
+                    guard case .replication(.comparedTables(.recentRows(let added, let theirs, let rest))) = reply
+                    else { return compareAll() }
+                    let all = names + added
+                    comparedRows += all.count
+                    return log.workers.run(on: eventLoop) { [log] in try recent.split(at: all, in: log)?.rest }
+                        .flatMap { [self] ownRest in
+                            guard let ownRest else { return compareAll() }
+                            guard ownRest != rest else {
+                                return store(theirs.sorted { $0.name.lexicographicallyPrecedes($1.name) })
+                            }
+                            // Neither journal has more.
+                            guard all.count >= limit else { return compareAll() }
+                            return compareRecent(round: round + 1, difference: ownRest ^ rest)
+                        }
+                }
+        }
+    }
+
+    private func compareAll() -> EventLoopFuture<Void> {
+        compare(deleted: false, after: []).flatMap { [self] in
+            // Not beside the first: a row that is live on one side and deleted on the other would travel twice.
+            compare(deleted: true, after: [])
+        }
+    }
+
     private func compare(deleted: Bool, after: [UInt8]) -> EventLoopFuture<Void> {
         let query = RowDigestQuery(table: other, deleted: deleted, after: after)
         return node.ask(.replication(.rows(query)), within: Self.timeout, on: eventLoop).flatMapThrowing { reply in
             guard case .replication(.rows(let page)) = reply else { throw Self.failure(reply) }
             return page
         }.flatMap { [self] page in
-            log.workers.run(on: eventLoop) { [log, own] in
+            comparedRows += page.chunks.count * ContainerServer.rowsPerChunk
+            return log.workers.run(on: eventLoop) { [log, own] in
                 try log.rowDigests(own, deleted: deleted, after: after, chunks: page.chunks)
             }.flatMap { [self] digests in
                 fetch(page.chunks, after: after, where: zip(page.chunks, digests).map { $0.0.digest != $0.1 })
@@ -131,22 +179,26 @@ final class TableFetch: @unchecked Sendable {
             guard case .listing(let listing) = reply else { throw Self.failure(reply) }
             return try Self.rows(listing.entries, count: listing.count)
         }.flatMap { [self] theirs in
-            log.workers.run(on: eventLoop) { [log, own] in try log.missing(theirs, in: own) }.flatMap { [self] newer in
-                guard let check, let head else { return eventLoop.makeSucceededFuture(newer) }
-                return check.run(newer, of: head).map { [self] checked in
-                    if checked.count < newer.count { hasLeftRows = true }
-                    return checked
+            store(theirs).flatMap { [self] in
+                guard theirs.count == ListTable.maximumLimit, let end = theirs.last?.name, end != last else {
+                    return eventLoop.makeSucceededVoidFuture()
                 }
-            }.flatMap { [self] (newer: [TableRow]) in
-                rows += newer.count
-                let writes = newer.map { Write.row(own.key, Row($0), passes: .fence) }
-                return submit(writes).flatMap { [self] in
-                    guard theirs.count == ListTable.maximumLimit, let end = theirs.last?.name, end != last else {
-                        return eventLoop.makeSucceededVoidFuture()
-                    }
-                    return fetch(after: end, through: last)
-                }
+                return fetch(after: end, through: last)
             }
+        }
+    }
+
+    /// Stores those of some sorted rows that are newer than the ones here.
+    private func store(_ theirs: [TableRow]) -> EventLoopFuture<Void> {
+        log.workers.run(on: eventLoop) { [log, own] in try log.missing(theirs, in: own) }.flatMap { [self] newer in
+            guard let check, let head else { return eventLoop.makeSucceededFuture(newer) }
+            return check.run(newer, of: head).map { [self] checked in
+                if checked.count < newer.count { hasLeftRows = true }
+                return checked
+            }
+        }.flatMap { [self] (newer: [TableRow]) in
+            rows += newer.count
+            return submit(newer.map { Write.row(own.key, Row($0), passes: .fence) })
         }
     }
 

@@ -22,6 +22,9 @@ private final class TablePair: @unchecked Sendable {
     var differing: Int64 = 0
     /// Whether all tables were compared.
     var isComplete = true
+    /// How often a table has been left alone because it is being written: before this comparison, and with it.
+    var wasLeftAlone: [PathHash: Int] = [:]
+    var leftAlone: [PathHash: Int] = [:]
 
     init(
         own: UInt16, other: UInt16, kind: StorageWire.TableKind, ring: Ring, log: DeviceLog, node: any StorageNode,
@@ -49,6 +52,30 @@ private final class TablePair: @unchecked Sendable {
 
     /// Whether the own device took the other's place there: then the other has what it would have.
     private func isSource(of partition: UInt32) -> Bool { behind[partition] == .some(.some(other)) }
+
+    /// Asks where the other has tables that differ. Without a reply to go by, that may be anywhere.
+    func differingRanges(from digests: TableDigests.Snapshot, within timeout: TimeAmount, on eventLoop: any EventLoop)
+        -> EventLoopFuture<[HashRange]>
+    {
+        guard !isSuccession, let shared = digests.peers[other] else { return eventLoop.makeSucceededFuture([.all]) }
+        let query = TableComparison.PartitionQuery(
+            device: other, peer: own, kind: kind, placement: shared.placement, digest: shared.digest)
+        return node.ask(.replication(.compareTables(.partitions(query))), within: timeout, on: eventLoop).map { [self] reply in
+            switch reply {
+            case .replication(.comparedTables(.partitions(let theirs))):
+                let differing = theirs.filter { digests.own[$0.partition] != $0.digest && $0.partition < ring.partitionCount }
+                let ranges = HashRange.of(differing.map(\.partition), partPower: ring.partPower, from: HashRange.all.first)
+                return ranges.count > Self.maxRanges ? [.all] : ranges
+            case .failed(let failure) where ![.busy, .closing, .unsupported].contains(failure.reason):
+                isComplete = false
+                return []
+            default: return [.all]
+            }
+        }
+    }
+
+    /// Beyond so many requests, one for all tables is quicker.
+    private static let maxRanges = 64
 
     /// Of a succession, partitions in which it did: as many as one question can name, the others come with a later pass.
     private(set) lazy var inherited: [UInt32] =
@@ -84,6 +111,9 @@ package final class TableReplicator: @unchecked Sendable {
         package var mergedTables: Int64 = 0
         package var mergedRows: Int64 = 0
         package var failedMerges: Int64 = 0
+        /// Summaries of tables, and rows, that other replicas have been compared by.
+        package var comparedTables: Int64 = 0
+        package var comparedRows: Int64 = 0
         /// Deleted rows that this node had all replicas give up.
         package var reclaimedRows: Int64 = 0
         /// Of the last pass.
@@ -118,8 +148,10 @@ package final class TableReplicator: @unchecked Sendable {
     }
 
     private struct Place: Hashable {
-        var table: TableAddress
+        var own: UInt16
         var other: UInt16
+        var kind: StorageWire.TableKind
+        var isSuccession: Bool
     }
 
     private let server: ContainerServer
@@ -128,6 +160,8 @@ package final class TableReplicator: @unchecked Sendable {
     private let logger: Logger
     let rings: @Sendable () -> [StorageWire.TableKind: Ring]
     private let ringsVersion: @Sendable () -> UInt64
+    private let formats: @Sendable () -> FormatLevel
+    let digests = NodeTableDigests()
     private let now: @Sendable () -> Timestamp
     /// Tables that are merged.
     package let control = WorkerControl(name: "table-replicator", unit: .objects)
@@ -140,7 +174,7 @@ package final class TableReplicator: @unchecked Sendable {
     /// Of the pass under way.
     private var misplaced: [UInt16: Int64] = [:]
     /// How often a table was left alone because it is being written.
-    private var leftAlone: [Place: Int] = [:]
+    private var leftAlone: [Place: [PathHash: Int]] = [:]
     /// Devices that still have rows of tables that don't belong there, as the pass under way finds them.
     private var holding: Set<UInt16> = []
     private let misplacedTables: MisplacedTables
@@ -166,7 +200,7 @@ package final class TableReplicator: @unchecked Sendable {
         server: ContainerServer, nodes: any NodeDirectory, eventLoop: any EventLoop, logger: Logger,
         interval: TimeAmount = .seconds(30), reclaimAfter: TimeAmount = .hours(1), updates: Updates,
         objects: @escaping ObjectPlace.Locate = { _, _, _, _ in nil }, now: @escaping @Sendable () -> Timestamp,
-        ringsVersion: @escaping @Sendable () -> UInt64 = { 0 },
+        ringsVersion: @escaping @Sendable () -> UInt64 = { 0 }, formats: @escaping @Sendable () -> FormatLevel = { .current },
         rings: @escaping @Sendable () -> [StorageWire.TableKind: Ring]
     ) {
         self.server = server
@@ -176,6 +210,7 @@ package final class TableReplicator: @unchecked Sendable {
         passes = PassSchedule(of: control, on: eventLoop, interval: interval)
         self.rings = rings
         self.ringsVersion = ringsVersion
+        self.formats = formats
         self.now = now
         self.updates = updates
         rowCheck = RowCheck(nodes, locate: objects, settling: reclaimAfter, on: eventLoop)
@@ -217,6 +252,7 @@ package final class TableReplicator: @unchecked Sendable {
         let devices = server.devices
         remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
         settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        digests.forget(except: devices)
         return endingWhenHeld(lanes.run(devices) { pass($0, $1) }).map { [self] in
             current.passes += 1
             if !lanes.isIdle { current.isComplete = false }
@@ -283,20 +319,24 @@ package final class TableReplicator: @unchecked Sendable {
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
     ) -> EventLoopFuture<Void> {
-        log.workers.run(on: eventLoop) { ring.peers(of: device) }.flatMap { [self] peers in
-            compare(device, log, kind, ring, with: peers)
-        }
+        snapshot(device, log, kind, ring).flatMap { [self] in compare(device, log, kind, ring, by: $0) }
+    }
+
+    private func snapshot(
+        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
+    ) -> EventLoopFuture<TableDigests.Snapshot> {
+        log.workers.run(on: eventLoop) { [digests] in try digests[device, kind].current(in: log, ring) }
     }
 
     private func compare(
-        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring, with peers: [UInt16]
+        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring, by digests: TableDigests.Snapshot
     ) -> EventLoopFuture<Void> {
         let behind = log.behind(kind.space, partPower: ring.partPower)
         let replicas = Int(ring.replicaCount.rounded(.up))
         // With the word of so many every acknowledged row is known, since each is on a majority.
         let needed = Quorum(replicas: replicas).witnesses
         let sources = Set(behind.values.compactMap { $0 }).sorted()
-        let peers = peers.map { (device: $0, isSource: false) } + sources.map { (device: $0, isSource: true) }
+        let peers = digests.peers.keys.sorted().map { (device: $0, isSource: false) } + sources.map { (device: $0, isSource: true) }
         /// How many others each of those partitions has nothing to learn from any more.
         var agreed: [UInt32: Int] = [:]
         return BoundedTasks.run(peers.count, width: 1, on: eventLoop) { [self] in
@@ -309,7 +349,7 @@ package final class TableReplicator: @unchecked Sendable {
             let pair = TablePair(
                 own: device, other: other, kind: kind, ring: ring, log: log, node: node, behind: behind,
                 isSuccession: isSource)
-            return compare(pair, in: .all).assumeIsolated().map { [self] in
+            return compare(pair, by: digests).assumeIsolated().map { [self] in
                 if !pair.isComplete || pair.differing > 0 { current.isComplete = false }
                 if !pair.isFinished { unfinished.insert(device) }
                 current.differingTables += pair.differing
@@ -334,6 +374,22 @@ package final class TableReplicator: @unchecked Sendable {
         }.nonisolated()
     }
 
+    private func compare(_ pair: TablePair, by digests: TableDigests.Snapshot) -> EventLoopFuture<Void> {
+        let place = Place(own: pair.own, other: pair.other, kind: pair.kind, isSuccession: pair.isSuccession)
+        pair.wasLeftAlone = leftAlone[place] ?? [:]
+        let ranges =
+            hasComparisons
+            ? pair.differingRanges(from: digests, within: Self.timeout, on: eventLoop) : eventLoop.makeSucceededFuture([HashRange.all])
+        return ranges.flatMap { [self] ranges in
+            BoundedTasks.run(ranges.count, width: 1, on: eventLoop) { [self] in
+                pair.isComplete ? compare(pair, in: ranges[$0]) : eventLoop.makeSucceededVoidFuture()
+            }
+        }.map { [self] in if pair.isComplete { leftAlone[place] = pair.leftAlone.isEmpty ? nil : pair.leftAlone } }
+    }
+
+    /// Whether all nodes know `TableComparison`.
+    private var hasComparisons: Bool { formats() >= .release1Point1 }
+
     private func compare(_ pair: TablePair, in range: HashRange) -> EventLoopFuture<Void> {
         let query = TableQuery(
             device: pair.other, kind: pair.kind, range: range,
@@ -344,6 +400,7 @@ package final class TableReplicator: @unchecked Sendable {
                 pair.isComplete = false
                 return eventLoop.makeSucceededVoidFuture()
             }
+            current.comparedTables += Int64(page.tables.count)
             let last = page.isWhole ? range.last : page.tables.last?.hash ?? range.last
             let covered = HashRange(first: range.first, last: last)
             let own = TableQuery(device: pair.own, kind: pair.kind, range: covered, limit: .max)
@@ -367,15 +424,11 @@ package final class TableReplicator: @unchecked Sendable {
         let known = Dictionary(own.map { ($0.hash, $0) }) { first, _ in first }
         let wanted = theirs.filter { table in
             let mine = known[table.hash]
-            let place = Place(table: pair.table(table.hash), other: pair.other)
-            guard mine?.rows != table.rows || mine?.head != table.head else {
-                leftAlone[place] = nil
-                return false
-            }
+            guard mine?.rows != table.rows || mine?.head != table.head else { return false }
             pair.differing += 1
             // Who is behind or has lost records waits for nothing, and neither does who has nothing.
             if mine?.head != table.head || pair.isBehind(table.hash) || pair.log.mayLackRows { return true }
-            return isDue(place, lastChange: max(mine?.lastChange ?? .never, table.lastChange))
+            return isDue(table.hash, pair, lastChange: max(mine?.lastChange ?? .never, table.lastChange))
         }
         return BoundedTasks.run(wanted.count, width: 4, on: eventLoop, pause: pause(for: pair.log, pair.ring)) { [self] index in
             _ = control.step(1)
@@ -410,13 +463,11 @@ package final class TableReplicator: @unchecked Sendable {
         return promise.futureResult.always { _ in watch.cancel() }
     }
 
-    private func isDue(_ place: Place, lastChange: Timestamp) -> Bool {
+    private func isDue(_ table: PathHash, _ pair: TablePair, lastChange: Timestamp) -> Bool {
         let isYoung = lastChange.ticks + Self.settling > now().ticks
-        guard isYoung, !control.isAwaited, leftAlone[place] ?? 0 < Self.mostLeftAlone else {
-            leftAlone[place] = nil
-            return true
-        }
-        leftAlone[place, default: 0] += 1
+        let count = pair.wasLeftAlone[table] ?? 0
+        guard isYoung, !control.isAwaited, count < Self.mostLeftAlone else { return true }
+        pair.leftAlone[table] = count + 1
         return false
     }
 
@@ -425,6 +476,7 @@ package final class TableReplicator: @unchecked Sendable {
     ) -> EventLoopFuture<Bool> {
         let fetch = TableFetch(
             own: table, other: other, log: log, node: node, server: server, on: eventLoop)
+        fetch.comparesRecentRows = hasComparisons
         // A replica that is being filled cannot tell the rows of failed writes from those of lost objects.
         if table.kind == .container, !isGiven, log.standing(.containers, table.hash) == .full, !log.mayLackRows {
             fetch.check = rowCheck
@@ -434,6 +486,7 @@ package final class TableReplicator: @unchecked Sendable {
         let needsRows = isGiven && table.kind == .container && ringsVersion() > 0
         return fetch.run(isGiven: isGiven, needsRows: needsRows).map { [self] isWhole in
             current.mergedTables += 1
+            current.comparedRows += Int64(fetch.comparedRows)
             current.mergedRows += Int64(fetch.rows)
             if !isWhole {
                 current.failedMerges += 1
@@ -448,7 +501,9 @@ package final class TableReplicator: @unchecked Sendable {
     private func giveAway(
         _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
     ) -> EventLoopFuture<Void> {
-        misplacedTables.run(device, log, kind, ring, pause: pause(for: log, ring)).map { [self] remainder in
+        snapshot(device, log, kind, ring).flatMap { [self] in
+            misplacedTables.run(device, log, kind, $0, pause: pause(for: log, ring))
+        }.recover { _ in MisplacedTables.Remainder(isComplete: false) }.map { [self] remainder in
             misplaced[device, default: 0] += remainder.tables
             if remainder.hasRows { holding.insert(device) }
             if !remainder.isComplete { unfinished.insert(device) }
