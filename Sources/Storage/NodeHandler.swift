@@ -82,7 +82,7 @@ package final class NodeHandler: StorageHandler {
             .replication(.walk), .replication(.journal):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable,
-            .replication(.tables),
+            .replication(.tables), .replication(.compareTables),
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
             .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .replication(.shard):
             containers.handle(request, call: call)

@@ -177,7 +177,7 @@ package final class StorageServices: Sendable {
                 return ObjectPlace(hash: hash, primaries: rings.objects[Int(policy)].devices(of: hash))
             },
             now: { Timestamp(ticks: clock.earliestTicks) },
-            ringsVersion: { rings.now.version }
+            ringsVersion: { rings.now.version }, formats: { rings.now.formats }
         ) {
             let rings = rings.now
             return [.account: rings.account, .container: rings.container]
