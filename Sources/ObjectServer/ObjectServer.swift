@@ -80,7 +80,7 @@ package final class ObjectServer: StorageHandler {
             .replication(.tables), .replication(.shard), .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap,
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
             .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users,
-            .savings, .clock, .nodeCall,
+            .savings, .clock, .nodeCall, .replication(.compareTables),
             .identity:
             call.reply(.failed(StorageFailure(.malformed, "not for an object server")))
         }

@@ -20,6 +20,7 @@ final class Catalog: Sendable {
         var linkChanges = ChangeJournal<ObjectKey>()
         var journal = ObjectJournal()
         var evictions = EvictionLedger()
+        var rowChanges = RowJournal()
 
         static func emptyLayer(firstPending: UInt64) -> MemoryLayer {
             MemoryLayer(rows: 1 << 16, firstPending: firstPending)
@@ -121,6 +122,7 @@ final class Catalog: Sendable {
                 active.set(
                     change.key, to: change.new,
                     hides: old == change.new.kind ? [] : old.map { StoredRow.Kinds($0) } ?? [])
+                memory.rowChanges.note(change.key, from: change.old, to: change.new)
                 if change.old?.kind == .live { memory.counters.rows -= 1 }
                 if change.new.kind == .live {
                     memory.counters.rows += 1

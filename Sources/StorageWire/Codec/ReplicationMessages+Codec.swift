@@ -21,6 +21,7 @@ extension ReplicationRequest {
         case walk = 16
         case shard = 17
         case journal = 70
+        case compareTables = 75
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -82,6 +83,9 @@ extension ReplicationRequest {
             buffer.write(query.table)
             buffer.write(query.deleted)
             buffer.writeShortBytes(query.after)
+        case .compareTables(let request):
+            buffer.writeInteger(Kind.compareTables.rawValue)
+            request.encode(into: &buffer)
         case .head(let table):
             buffer.writeInteger(Kind.head.rawValue)
             buffer.write(table)
@@ -164,6 +168,7 @@ extension ReplicationRequest {
             self = .rows(
                 RowDigestQuery(
                     table: try reader.tableAddress(), deleted: try reader.flag(), after: try reader.shortBytes()))
+        case .compareTables: self = .compareTables(try TableComparison(from: &reader))
         case .head: self = .head(try reader.tableAddress())
         case .list: self = .list(try ListTable(from: &reader))
         case .fetchTables:
@@ -188,6 +193,7 @@ extension ReplicationReply {
         case walked = 9
         case opened = 70
         case changedKeys = 71
+        case comparedTables = 75
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -237,6 +243,9 @@ extension ReplicationReply {
                 buffer.writeMultipleIntegers(table.rows, table.head)
                 buffer.write(table.lastChange)
             }
+        case .comparedTables(let reply):
+            buffer.writeInteger(Kind.comparedTables.rawValue)
+            reply.encode(into: &buffer)
         case .rows(let page):
             buffer.writeInteger(Kind.rows.rawValue)
             buffer.write(page.isWhole)
@@ -298,6 +307,7 @@ extension ReplicationReply {
                         lastChange: try reader.timestamp()))
             }
             self = .tables(page)
+        case .comparedTables: self = .comparedTables(try TableComparison.Reply(from: &reader))
         case .rows:
             var page = RowDigestPage(chunks: [], isWhole: try reader.flag())
             let count = try reader.elements(atMost: RowDigestQuery.maximumChunks, size: 10)

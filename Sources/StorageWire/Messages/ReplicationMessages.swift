@@ -19,6 +19,7 @@ package enum ReplicationRequest: Equatable, Sendable {
     case reclaimRows(DeletedRows)
     case tables(TableQuery)
     case rows(RowDigestQuery)
+    case compareTables(TableComparison)
     case fetchTables(FetchTables)
     /// As `readTable` and `listTable`, of what the device itself has, also while it is behind. Answered in the same way.
     case head(TableAddress)
@@ -42,6 +43,7 @@ package enum ReplicationReply: Equatable, Sendable {
     case reclaimed(Int)
     case tables(TablePage)
     case rows(RowDigestPage)
+    case comparedTables(TableComparison.Reply)
     /// Objects in the order of the log, and the position of the next page; 0 at the end.
     case walked([ReplicaVersion], next: UInt64)
     case opened(JournalDigests)

@@ -338,6 +338,7 @@ private final class BothServers: StorageHandler {
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,
             .replication(.tables), .replication(.rows), .replication(.fetchTables), .replication(.head),
+            .replication(.compareTables),
             .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .replication(.shard),
             .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .identity, .nodeCall, .savings, .clock:
             containers.handle(request, call: call)
