@@ -19,7 +19,7 @@ extension S3Client {
             }
             wanted = version
         }
-        if let found = try S3Failure.ignoring(404, 405, in: { try head(wanted) }) { return found }
+        if let found = try S3Failure.ignoring(404, 405, in: { try explainedHead(wanted) }) { return found }
         if let versionID { throw CommandError("\(location) has no version \(versionID) with content") }
         let isFolder = try S3Failure.ignoring(403) { try !firstEntries(in: location.asFolder, count: 1).isEmpty }
         throw CommandError("\(location) " + (isFolder == true ? "is a folder, not an object" : "does not exist"))
@@ -30,6 +30,16 @@ extension S3Client {
             var request = S3Request("HEAD", object)
             request.headers = asksForChecksum ? Self.checksumMode : []
             return try ObjectHead(send(request), of: object)
+        }
+    }
+
+    /// A response to HEAD has no message. A GET says why it was refused, such as for the lack of an SSE-C key.
+    private func explainedHead(_ object: ObjectEntry) throws -> ObjectHead {
+        do { return try head(object) } catch let failure as S3Failure where failure.status == 400 {
+            var request = S3Request("GET", object)
+            request.headers = [HTTPField("Range", "bytes=0-0")]
+            _ = try S3Failure.ignoring(416) { try send(request) }
+            throw failure
         }
     }
 
