@@ -60,6 +60,14 @@ struct ColdReadTests {
             case let other: Issue.record("\(other)")
             }
         }
+        var scattered = ReadRange(address: ObjectAddress(device: 0, policy: 0, hash: small.hash), offset: 90, length: 9)
+        let offsets = (0..<20).map { $0 * 100_003 }
+        scattered.further = (offsets + [Self.length]).map { ReadRange.Part(hash: key.hash, offset: Int64($0), length: 4096) }
+        let (request, loop) = (StorageRequest.readRange(scattered), group.next())
+        let reply = try await loop.flatSubmit { LocalNode(handler: server).ask(request, within: .seconds(10), on: loop) }.get()
+        let blocks: [ByteBuffer?] = offsets.map { ByteBuffer(bytes: body[$0..<$0 + 4096]) }
+        #expect(scattered.bodies(in: reply) == [ByteBuffer(bytes: body[90..<99])] + blocks + [nil])
+        #expect(files.waitsOnEventLoops == 0)
         log.close()
         try await group.shutdownGracefully()
     }

@@ -107,12 +107,25 @@ extension ReadRange {
         buffer.write(address)
         buffer.writeInteger(offset)
         buffer.writeInteger(UInt32(clamping: length))
+        guard !further.isEmpty else { return }
+        buffer.writeInteger(UInt16(clamping: further.count))
+        for part in further {
+            buffer.write(part.hash)
+            buffer.writeMultipleIntegers(part.offset, UInt32(clamping: part.length))
+        }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         address = try reader.objectAddress()
         offset = try reader.number()
         length = try reader.number(atMost: Self.maximumLength)
+        guard reader.remaining >= Part.encodedSize else { return }
+        var room = Self.maximumLength - length
+        for _ in 0..<(try reader.count(limit: Self.maximumParts - 1, size: Part.encodedSize)) {
+            let part = Part(hash: try reader.hash(), offset: try reader.number(), length: try reader.number(atMost: room))
+            room -= part.length
+            further.append(part)
+        }
     }
 }
 

@@ -165,6 +165,8 @@ package struct ReadRange: Sendable {
     package var address: ObjectAddress
     package var offset: Int64
     package var length: Int
+    /// More ranges on the same device, from release 1.1 on. They change the response: see `response(with:)`.
+    package var further: [Part] = []
 
     package init(address: ObjectAddress, offset: Int64, length: Int) {
         self.address = address
