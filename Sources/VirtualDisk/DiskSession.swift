@@ -55,14 +55,15 @@ package final class DiskSession {
         disk.dropUnusedReadAhead()
         guard !disk.isReadOnly else { return false }
         let changes = disk.update { $0.changeCount }
-        let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound)
+        let isScanning = disk.isScanning
+        let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound && !isScanning)
         changesAtLastRound = changes
         if policy.isIdle, isSettled, record.snapshots == snapshots, !disk.update({ $0.scattered.hasReads }) {
             return false
         }
         isSettled = false
         try flush()
-        let hasMoved = try compact(policy)
+        let hasMoved = try compact(policy, isScanning: isScanning)
         let isDue = disk.update { log in
             policy.needsCheckpoint(
                 log.map, batches: Int(log.next.sequence - record.head.position.sequence),
@@ -96,10 +97,10 @@ package final class DiskSession {
     }
 
     /// Returns whether anything was rewritten.
-    private func compact(_ usual: MaintenancePolicy) throws -> Bool {
+    private func compact(_ usual: MaintenancePolicy, isScanning: Bool) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
         let (key, isStoreFull) = (record.key, disk.update { $0.reserve.isInUse })
-        let scattered = piecesToGather(isIdle: usual.isIdle) { batch in
+        let scattered = piecesToGather(isIdle: usual.isIdle, isScanning: isScanning) { batch in
             !isStoreFull && batch.disk == key && !pinned.contains(batch.position)
         }
         try move(scattered, isOptional: true, isIdle: usual.isIdle)
@@ -115,12 +116,13 @@ package final class DiskSession {
         return !pieces.isEmpty || !scattered.isEmpty
     }
 
-    private func piecesToGather(isIdle: Bool, isMovable: (ObjectID) -> Bool) -> [Piece] {
+    private func piecesToGather(isIdle: Bool, isScanning: Bool, isMovable: (ObjectID) -> Bool) -> [Piece] {
         // In a rewind window the copies take space, so only what is read is worth it.
         let includesWritten = isIdle && record.history == nil
         let (map, regions) = disk.update { ($0.map, $0.scattered) }
         var (pieces, bytes, examined): ([Piece], Int, [Int64]) = ([], 0, [])
-        for region in regions.candidates(isIdle: includesWritten) where bytes < limits.compactionBytes {
+        let candidates = regions.candidates(isIdle: includesWritten, isScanning: isScanning)
+        for region in candidates where bytes < limits.compactionBytes {
             let found = ScatteredRegions.piecesToGather(in: region, of: map, limits: limits, isMovable: isMovable)
             pieces += found
             bytes += found.reduce(0) { $0 + $1.range.count }

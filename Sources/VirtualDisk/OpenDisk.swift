@@ -11,6 +11,7 @@ package final class OpenDisk: Sendable {
     private let log: Mutex<WriteLog>
     private let readAhead: Mutex<ReadAhead>
     private let currentSize: Atomic<Int64>
+    private let scatteredReads = Atomic(0)
 
     init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore, keyring: Keyring) {
         var log = log
@@ -25,6 +26,9 @@ package final class OpenDisk: Sendable {
 
     /// In bytes. It never shrinks, so a range that was inside the disk stays so.
     package var size: Int64 { currentSize.load(ordering: .relaxed) }
+
+    /// Whether a long read of scattered blocks is in flight.
+    var isScanning: Bool { scatteredReads.load(ordering: .relaxed) > 0 }
 
     /// Follows the disk's record after the disk has been extended.
     func grow(to size: Int64) { currentSize.max(size, ordering: .relaxed) }
@@ -60,7 +64,7 @@ package final class OpenDisk: Sendable {
     /// Reads pieces from where they were when they were looked up.
     func read(pieces: [Piece], then: @escaping DiskCompletion<[ByteBuffer]>) {
         let plan = log.withLock { $0.planRead(of: pieces) }
-        StoreRead.run(plan, on: store, keyring: keyring) { then($0.result) }
+        run(plan) { then($0.result) }
     }
 
     /// Frees what was read ahead, unless some of it has been used since the last call.
@@ -102,7 +106,7 @@ package final class OpenDisk: Sendable {
         switch planned {
         case .failure(let error): then(.failure(error))
         case .success(let plan):
-            StoreRead.run(plan, on: store, keyring: keyring) { [self] outcome in
+            run(plan) { [self] outcome in
                 // The batch was overwritten or compacted, and then deleted, while the request was in flight.
                 if case .missing(let batch) = outcome,
                     !log.withLock({ $0.map.pieces(in: range) }).contains(where: { $0.batch == batch })
@@ -120,9 +124,18 @@ package final class OpenDisk: Sendable {
             let pieces = log.map.pieces(in: range)
             return (pieces, log.planRead(of: range, pieces))
         }
-        StoreRead.run(plan, on: store, keyring: keyring) { [self] outcome in
+        run(plan) { [self] outcome in
             let window = (try? outcome.result.get()).map { ReadAhead.Window(pieces: pieces, parts: $0) }
             for retry in readAhead.withLock({ $0.finish(range, with: window) }) { retry() }
+        }
+    }
+
+    private func run(_ plan: ReadPlan, then: @escaping @Sendable (StoreRead.Outcome) -> Void) {
+        guard plan.isScattered else { return StoreRead.run(plan, on: store, keyring: keyring, then: then) }
+        scatteredReads.add(1, ordering: .relaxed)
+        StoreRead.run(plan, on: store, keyring: keyring) { [self] outcome in
+            scatteredReads.subtract(1, ordering: .relaxed)
+            then(outcome)
         }
     }
 

@@ -86,6 +86,35 @@ import Testing
         #expect(ByteBuffer(joining: parts) == contents.getSlice(at: 4 << 17, length: Self.step))
     }
 
+    @Test mutating func scatteredBlocksShareOneRequest() throws {
+        try age()
+        let singly = try readWhole(session)
+        store.gathers = { _ in true }
+        let together = try readWhole(session)
+        #expect(singly >= 48 && together <= 10, "\(singly) requests became \(together)")
+        store.gathers = { $0 >= 5 }
+        let withGaps = try readWhole(session)
+        #expect(withGaps == together + 5, "\(withGaps)")
+    }
+
+    @Test mutating func aFirstPassIsNotDisturbedAndASecondOneIsGathered() throws {
+        try age()
+        _ = try session.maintain()
+        func copiedDuringPass() throws -> Int {
+            store.isDelaying = true
+            let read = Recorded<[ByteBuffer]>()
+            session.disk.read(0..<Int64(Self.size), then: read.completion)
+            store.isDelaying = false
+            let before = session.disk.update { $0.sealedBytes }
+            _ = try session.maintain()
+            while !store.delayed.isEmpty { store.delayed.removeFirst()() }
+            #expect(ByteBuffer(joining: try #require(try read.result?.get())) == contents)
+            return session.disk.update { $0.sealedBytes } - before
+        }
+        let copied = [try copiedDuringPass(), try copiedDuringPass()]
+        #expect(copied == [0, 160 * Self.block])
+    }
+
     @Test mutating func anIdleDiskGathersItsSmallWritesAndCopiesNothingElse() throws {
         try age()
         let before = session.disk.update { $0.sealedBytes }

@@ -33,6 +33,25 @@ import Testing
         try session.close()
     }
 
+    @Test func gatheredBlocksAreDecrypted() throws {
+        let gathering = FaultyStore(store)
+        var library = DiskLibrary(store: gathering)
+        library.keys = Keys()
+        try library.create("disk", size: Self.size, keyID: "key")
+        let session = try library.attach("disk")
+        var expected = ByteBuffer()
+        for block in 0..<8 {
+            expected.writeImmutableBuffer(.pattern(block, count: 5000))
+            try session.write(.pattern(block, count: 5000), at: block * 5000)
+            try session.flush()
+        }
+        var requests = 0
+        gathering.gathers = { _ in true }
+        gathering.beforeRequest = { requests += 1 }
+        #expect(try session.read(0..<40_000) == expected)
+        #expect(requests == 1)
+    }
+
     @Test func unalignedWritesSurviveCrashesAndCompaction() throws {
         var random = SeededGenerator(state: 1)
         var model = [UInt8](repeating: 0, count: Int(Self.size))

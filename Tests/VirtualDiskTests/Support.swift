@@ -49,6 +49,8 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
     var hidesObjects = 0
     /// While set, this handles deletes instead of the store.
     var handlesDelete: ((String, @escaping DiskCompletion<Void>) -> Void)?
+    /// While set, `gather` is one request, and yields the ranges whose positions this accepts.
+    var gathers: ((Int) -> Bool)?
     private(set) var writeCount = 0
     private(set) var bytesRead = 0
 
@@ -77,6 +79,12 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
                 then(result)
             }
         }
+    }
+
+    func gather(_ ranges: [(name: String, range: Range<Int>)], then: @escaping @Sendable ([ByteBuffer?]) -> Void) {
+        guard let gathers else { return then(ranges.map { _ in nil }) }
+        beforeRequest()
+        then(ranges.enumerated().map { gathers($0) ? try? base.get($1.name, .range($1.range)) : nil })
     }
 
     func list(prefix: String, after marker: String, limit: Int, then: @escaping DiskCompletion<[ListedObject]>) {

@@ -67,7 +67,7 @@ package final class DetachedProxy: Sendable {
         loop = try eventLoop.submit { [workers] in
             let loop = ProxyLoop(
                 eventLoop: eventLoop, cluster: rings.cluster(nodes), timestamps: timestamps, workers: workers,
-                limits: StoreLimits())
+                limits: StoreLimits(idleTasks: servesGuests ? 64 : 0))
             return NIOLoopBound(loop, eventLoop: eventLoop)
         }.wait()
         connect(map)

@@ -12,6 +12,8 @@ struct ReadPlan: Sendable {
     private(set) var requests: [Request] = []
     /// The bytes of the pieces in order; complete when every request has been received.
     private(set) var parts: [ByteBuffer] = []
+    /// Whether it is a long read of blocks that lie in many batches.
+    var isScattered = false
     private let encryptedDisks: Set<Key>
 
     /// The store sends a body in aligned chunks of this size, so a request within one needs no copy.

@@ -5,8 +5,10 @@
 struct ScatteredRegions: Sendable {
     /// Small writes have changed them. They are examined when the disk is idle.
     private var written: Set<Int64> = []
-    /// Sequential reads of them took many requests. They are examined at once.
+    /// Sequential reads of them took many requests. They are examined when those reads pause.
     private var read: Set<Int64> = []
+    /// Those of `read` that have been read again. They are examined at once.
+    private var reread: Set<Int64> = []
 
     /// Further regions are not remembered; a later read reports them again.
     private static let maximumRegions = 65_536
@@ -18,15 +20,27 @@ struct ScatteredRegions: Sendable {
     }
 
     mutating func noteRead(of range: Range<Int64>) {
-        for region in ExtentMap.regionNumbers(of: range) where read.count < Self.maximumRegions { read.insert(region) }
+        for region in ExtentMap.regionNumbers(of: range) {
+            if read.contains(region) {
+                // A pass that takes several reads for a region has only one with its first byte.
+                if range.contains(region * ExtentMap.regionBytes) { reread.insert(region) }
+            } else if read.count < Self.maximumRegions {
+                read.insert(region)
+            }
+        }
     }
 
     /// The regions to examine, in order.
-    func candidates(isIdle: Bool) -> [Int64] { read.sorted() + (isIdle ? written.subtracting(read).sorted() : []) }
+    ///
+    /// - Parameter isScanning: a scattered read is in flight. Its client may never read those blocks again.
+    func candidates(isIdle: Bool, isScanning: Bool) -> [Int64] {
+        isScanning ? reread.sorted() : read.sorted() + (isIdle ? written.subtracting(read).sorted() : [])
+    }
 
     mutating func forget(_ regions: some Sequence<Int64>) {
         for region in regions {
             read.remove(region)
+            reread.remove(region)
             written.remove(region)
         }
     }

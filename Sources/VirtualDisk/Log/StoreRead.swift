@@ -16,34 +16,76 @@ final class StoreRead: Sendable {
         var failure: Outcome?
     }
 
+    /// A request of the plan, as the store gets it.
+    private struct Fetch: Sendable {
+        let number: Int
+        let name: String
+        let range: Range<Int>
+        let cipher: BatchCipher?
+
+        var storedRange: Range<Int> { cipher == nil ? range : BatchCipher.storedRange(of: range) }
+    }
+
     private let state: Mutex<State>
+    private let store: any DiskStore
     private let then: @Sendable (Outcome) -> Void
+
+    /// Up to this length, a request costs more than its bytes.
+    private static let maximumGatheredLength = 64 << 10
+    /// Ranges in one call of `DiskStore.gather`.
+    private static let gatheredCounts = 4...256
 
     static func run(
         _ plan: ReadPlan, on store: any DiskStore, keyring: Keyring, then: @escaping @Sendable (Outcome) -> Void
     ) {
-        let requests = plan.requests
-        guard !requests.isEmpty else { return then(.parts(plan.parts)) }
-        let read = StoreRead(plan, then: then)
-        for (number, request) in requests.enumerated() {
-            let name = request.batch.name(.batch)
-            guard let cipher = keyring.cipher(for: request.batch) else {
-                store.getImmutable(name, request.range) { read.receive($0, for: number) }
-                continue
+        guard !plan.requests.isEmpty else { return then(.parts(plan.parts)) }
+        let read = StoreRead(plan, on: store, then: then)
+        let isWorthGathering = plan.requests.count >= gatheredCounts.lowerBound
+        var small: [Fetch] = []
+        var source: (batch: ObjectID, name: String, cipher: BatchCipher?)?
+        for (number, request) in plan.requests.enumerated() {
+            let batch = request.batch
+            let current = source?.batch == batch ? source : nil
+            let (_, name, cipher) = current ?? (batch, batch.name(.batch), keyring.cipher(for: batch))
+            source = (batch, name, cipher)
+            let fetch = Fetch(number: number, name: name, range: request.range, cipher: cipher)
+            if isWorthGathering, request.range.count <= maximumGatheredLength {
+                small.append(fetch)
+            } else {
+                read.get(fetch)
             }
-            store.getImmutable(name, BatchCipher.storedRange(of: request.range)) { result in
-                guard case .success(let stored?) = result else { return read.receive(result, for: number) }
-                guard let data = cipher.decrypt(request.range, from: stored) else {
-                    return read.receive(.failure(.corrupt("\(name) fails authentication")), for: number)
-                }
-                read.receive(.success(data), for: number)
+        }
+        for start in stride(from: 0, to: small.count, by: gatheredCounts.upperBound) {
+            read.gather(Array(small[start...].prefix(gatheredCounts.upperBound)))
+        }
+    }
+
+    private init(_ plan: ReadPlan, on store: any DiskStore, then: @escaping @Sendable (Outcome) -> Void) {
+        state = Mutex(State(plan: plan, remaining: plan.requests.count))
+        self.store = store
+        self.then = then
+    }
+
+    private func get(_ fetch: Fetch) {
+        store.getImmutable(fetch.name, fetch.storedRange) { [self] in decrypt($0, for: fetch) }
+    }
+
+    private func gather(_ fetches: [Fetch]) {
+        store.gather(fetches.map { ($0.name, $0.storedRange) }) { [self] bodies in
+            for (fetch, body) in zip(fetches, bodies) {
+                if body == nil { get(fetch) } else { decrypt(.success(body), for: fetch) }
             }
         }
     }
 
-    private init(_ plan: ReadPlan, then: @escaping @Sendable (Outcome) -> Void) {
-        state = Mutex(State(plan: plan, remaining: plan.requests.count))
-        self.then = then
+    private func decrypt(_ result: Result<ByteBuffer?, DiskError>, for fetch: Fetch) {
+        guard let cipher = fetch.cipher, case .success(let stored?) = result else {
+            return receive(result, for: fetch.number)
+        }
+        guard let data = cipher.decrypt(fetch.range, from: stored) else {
+            return receive(.failure(.corrupt("\(fetch.name) fails authentication")), for: fetch.number)
+        }
+        receive(.success(data), for: fetch.number)
     }
 
     private func receive(_ result: Result<ByteBuffer?, DiskError>, for number: Int) {

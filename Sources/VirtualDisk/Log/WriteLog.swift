@@ -125,11 +125,11 @@ struct WriteLog: Sendable {
 
     /// Plans the read of a range from its pieces, and remembers the range if it is long and takes many requests.
     mutating func planRead(of range: Range<Int64>, _ pieces: [Piece]) -> ReadPlan {
-        let plan = planRead(of: pieces)
+        var plan = planRead(of: pieces)
         let regions = max(1, range.count / Int(ExtentMap.regionBytes))
-        if range.count >= limits.gatheredBytes, plan.requests.count >= limits.scatteredBatches * regions {
-            scattered.noteRead(of: range)
-        }
+        plan.isScattered =
+            range.count >= limits.gatheredBytes && plan.requests.count >= limits.scatteredBatches * regions
+        if plan.isScattered { scattered.noteRead(of: range) }
         return plan
     }
 

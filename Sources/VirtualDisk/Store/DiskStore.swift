@@ -18,6 +18,11 @@ package protocol DiskStore: Sendable {
     /// As `get`, for an object of which every copy that has the range has the same bytes there. One replica is enough.
     func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>)
 
+    /// Reads many small ranges of such objects with few requests. Ranges of one object should be neighbours.
+    ///
+    /// It yields `nil` for each range that it did not get, whatever the reason. `getImmutable` then decides.
+    func gather(_ ranges: [(name: String, range: Range<Int>)], then: @escaping @Sendable ([ByteBuffer?]) -> Void)
+
     /// Yields up to `limit` objects in name order, starting after `marker`.
     func list(prefix: String, after marker: String, limit: Int, then: @escaping DiskCompletion<[ListedObject]>)
 
@@ -31,6 +36,12 @@ package protocol DiskStore: Sendable {
 extension DiskStore {
     package func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>) {
         get(name, .range(range), then: then)
+    }
+
+    package func gather(
+        _ ranges: [(name: String, range: Range<Int>)], then: @escaping @Sendable ([ByteBuffer?]) -> Void
+    ) {
+        then(ranges.map { _ in nil })
     }
 
     /// A store without times can do everything but rewind.
