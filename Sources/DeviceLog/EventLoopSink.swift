@@ -3,7 +3,7 @@ import Synchronization
 
 /// Hands the writes of a batch that belong to one event loop over to it, all in one turn: there `completed` is called.
 package final class EventLoopSink: CompletionSink {
-    fileprivate let eventLoop: any EventLoop
+    let eventLoop: any EventLoop
 
     package init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 

@@ -196,7 +196,9 @@ private final class POSIXFile: File {
             if count < 0 {
                 switch errno {
                 case EINTR: continue
-                case EAGAIN: return nil
+                case EAGAIN:
+                    ColdReads.noteFetch()
+                    return nil
                 // The file system cannot tell what is cached: let the caller use another thread.
                 case EOPNOTSUPP: return nil
                 default: throw FileError(errno: errno)
