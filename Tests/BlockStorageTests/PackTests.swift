@@ -60,7 +60,7 @@ struct PackTests {
             return [backup, restore, verify]
         }
         let (one, two) = (try requests(mebibytes: 32), try requests(mebibytes: 64))
-        #expect(zip(one, two).map { $1 - $0 } == [1, 2, 2])
+        #expect(zip(one, two).map { $1 - $0 } == [2, 2, 2])
         #expect(zip(one, two).allSatisfy { $0 + 31 * ($1 - $0) <= 100 })
     }
 
@@ -254,6 +254,15 @@ struct PackTests {
         #expect(size.count == 32)
         for _ in 0..<10 { size.record(duration: .seconds(60), wasLimit: true) }
         #expect(size.count == 1)
+    }
+
+    @Test func aTransferHoldsAtMostFourPacks() {
+        var limits = TransferLimits(isRemote: true)
+        limits.memory = TransferMemory()
+        let window = TransferWindow<Int>(limits)
+        defer { window.close() }
+        let packs = (0..<12).count { _ in window.hold(limits.packBytes + 1000) }
+        #expect(packs == 4 && limits.maxBytes <= 65 << 20, "\(packs)")
     }
 
     @Test func transfersShareTheirMemoryAndNoneStarves() {

@@ -56,7 +56,7 @@ package enum Chunk {
     }
 
     package static func encode(_ contents: [UInt8]) -> [UInt8] {
-        var result = [version, Codec.lz4.rawValue] + [UInt8](repeating: 0, count: contents.count)
+        var result = [UInt8](repeating: version, count: headerLength + contents.count)
         // With no more room than the input, LZ4 gives up on what it cannot shrink.
         let length = result.withUnsafeMutableBytes { output in
             contents.withUnsafeBytes { input in
@@ -66,8 +66,12 @@ package enum Chunk {
                     Int32(input.count), Int32(input.count))
             }
         }
-        guard length > 0 else { return [version, Codec.none.rawValue] + contents }
-        result.removeLast(contents.count - Int(length))
+        result[1] = (length > 0 ? Codec.lz4 : .none).rawValue
+        if length > 0 {
+            result.removeLast(contents.count - Int(length))
+        } else {
+            result.replaceSubrange(headerLength..., with: contents)
+        }
         return result
     }
 

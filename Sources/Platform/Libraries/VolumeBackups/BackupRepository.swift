@@ -109,6 +109,13 @@ extension [RepositoryEntry] {
     }
 }
 
+extension [[UInt8]] {
+    /// The same bytes in slices of at most this length.
+    func slices(of length: Int) -> [ArraySlice<UInt8>] {
+        flatMap { part in stride(from: 0, to: part.count, by: length).map { part[$0...].prefix(length) } }
+    }
+}
+
 /// The names of objects, which are safe as paths and in URLs.
 enum ObjectName {
     private static let allowed = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:".utf8)

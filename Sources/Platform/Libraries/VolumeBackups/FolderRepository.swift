@@ -234,9 +234,8 @@ final class FolderRepository: BackupRepository {
     private static func create(_ path: String, with parts: [[UInt8]], until cancellation: Cancellation? = nil) throws {
         let file = try FileError.check("create", path) { open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600) }
         defer { close(file) }
-        for part in parts {
+        for var rest in parts.slices(of: Chunk.size) {
             try cancellation?.check()
-            var rest = part[...]
             while !rest.isEmpty {
                 let count = try FileError.check("write", path) {
                     rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }

@@ -22,6 +22,8 @@ final class RemoteRepository: BackupRepository {
     private static let maxEmptyPages = 10_000
     /// A pack may take any time on a slow link, as long as this much of it moves within the client's idle timeout.
     private static let minProgressBytes = 64 << 10
+    /// An upload checks after so many bytes whether it has been cancelled.
+    private static let uploadPiece = 256 << 10
     /// The status for a range that a truncated object does not have.
     private static let beyondTheEnd = 416
     private static let tooLarge = BackupError.damaged(
@@ -81,10 +83,10 @@ final class RemoteRepository: BackupRepository {
         _ = try retrying {
             try sendOnce("PUT", "/\(name)", digests: digests) { request in
                 try cancellation.check()
-                var rest = parts[...]
+                var rest = parts.slices(of: Self.uploadPiece)[...]
                 let body = HTTPClientBody.stream(length: length) {
                     try cancellation.check()
-                    return rest.popFirst()
+                    return rest.popFirst().map { Array($0) }
                 }
                 return try client.send(Self.withoutDeadline(request), body: body)
             }

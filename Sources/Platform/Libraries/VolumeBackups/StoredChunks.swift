@@ -99,8 +99,7 @@ struct StoredChunks: Sendable {
             let isSound = listed == Int32(encoded.count) && !archive.repairs
             return try isSound ? Reading(number: number, entry: entry) : single()
         }
-        // A copy without spare capacity, which the limit of memory would not count.
-        let stored = try packs.seal(encoded, as: hash).withUnsafeBufferPointer { Array($0) }
+        let stored = try packs.seal(encoded, as: hash)
         let row = PackTable.Entry(hash: hash, length: stored.count, number: number, origin: origin?.prefix ?? 0)
         return Reading(number: number, entry: entry, new: (row, stored))
     }

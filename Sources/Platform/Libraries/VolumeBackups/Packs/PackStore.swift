@@ -35,9 +35,9 @@ struct PackStore: Sendable {
         try Chunk.decode(open(stored, context: hash.hex), expecting: hash)
     }
 
-    func put(_ table: PackTable, chunks: [[UInt8]], until cancellation: Cancellation) throws {
+    func put(_ table: PackTable, chunks: [UInt8], until cancellation: Cancellation) throws {
         let head = try seal(table.encoded, context: table.name.text)
-        try base.put(path + table.name.text, parts: [head] + chunks, until: cancellation)
+        try base.put(path + table.name.text, parts: [head, chunks], until: cancellation)
     }
 
     /// With the sizes that the listing has.
@@ -154,7 +154,7 @@ struct PackRun: Sendable {
     var range: Range<Int>
     var copies: [PackCatalog.Copy]
 
-    /// Two runs cover a pack of the usual size.
+    /// One run covers a pack of the usual size.
     static let maxBytes = TransferMemory.guaranteedBytes
     /// Up to this much is read and discarded, to save a request.
     static let maxGap = 3 << 20

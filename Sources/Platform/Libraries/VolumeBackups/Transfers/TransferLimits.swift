@@ -8,7 +8,9 @@ struct TransferLimits: Sendable {
     /// For how long work that is under way waits for its repository.
     var maxOutage = Duration.seconds(300)
     /// A pack is sent when it has this much.
-    var packBytes = 32 << 20
+    var packBytes = 16 << 20
+    /// What one transfer holds at most: four packs. It has to be at least `TransferMemory.guaranteedBytes`.
+    var maxBytes = 65 << 20
     /// A backup reads at least so many chunks between two checkpoints.
     var checkpointChunks = 1024
 }

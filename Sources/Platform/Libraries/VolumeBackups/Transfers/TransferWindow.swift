@@ -18,6 +18,7 @@ final class TransferWindow<Output: Sendable> {
     /// Of the last result, which the caller uses until its next call.
     private var lentBytes = 0
     private let memory: TransferMemory
+    private let maxBytes: Int
     private let ended = Wakeup()
     private let cancellation = Cancellation()
     let retries: OutageRetries
@@ -26,6 +27,7 @@ final class TransferWindow<Output: Sendable> {
     init(_ limits: TransferLimits) {
         size = WindowSize(grows: limits.isRemote)
         memory = limits.memory
+        maxBytes = limits.maxBytes
         retries = OutageRetries(limit: limits.maxOutage)
         memory.join()
     }
@@ -37,7 +39,7 @@ final class TransferWindow<Output: Sendable> {
     /// Reserves memory for a later `start`. False if there is none for now.
     func hold(_ bytes: Int) -> Bool {
         releaseLentBytes()
-        guard memory.take(bytes, besides: heldBytes) else { return false }
+        guard heldBytes + bytes <= maxBytes, memory.take(bytes, besides: heldBytes) else { return false }
         heldBytes += bytes
         return true
     }

@@ -12,8 +12,9 @@ final class UploadQueue {
     private let sequence: Int
     private let writer: UInt64
     private var entries: [PackTable.Entry] = []
-    private var parts: [[UInt8]] = []
-    private var bufferedBytes = 0
+    /// The chunks of the next pack. One large allocation goes back to the system when it is freed, whereas chunks that
+    /// wait here would stay in the heaps of all the threads that have made them.
+    private var chunks: [UInt8] = []
     private var unindexedBytes = 0
 
     private static let indexBytes = 1 << 20
@@ -43,9 +44,9 @@ final class UploadQueue {
             if try !awaitUpload(poll: poll) { try sendPack(to: store, poll: poll) }
         }
         entries.append(entry)
-        parts.append(stored)
-        bufferedBytes += stored.count
-        if bufferedBytes >= limits.packBytes || entries.count == PackTable.maxCount {
+        if chunks.isEmpty { chunks.reserveCapacity(limits.packBytes + 2 * Chunk.size) }
+        chunks += stored
+        if chunks.count >= limits.packBytes || entries.count == PackTable.maxCount {
             try sendPack(to: store, poll: poll)
         }
     }
@@ -79,10 +80,10 @@ final class UploadQueue {
     private func sendPack(to store: PackStore, poll: () throws -> Void) throws {
         guard !entries.isEmpty else { return }
         let table = try PackTable(exchange(&entries, with: []), sequence: sequence, writer: writer)
-        let (chunks, bytes) = (exchange(&parts, with: []), exchange(&bufferedBytes, with: 0))
-        try start(holding: bytes, poll: poll) { cancellation in
+        let chunks = exchange(&self.chunks, with: [])
+        try start(holding: chunks.count, poll: poll) { cancellation in
             try store.put(table, chunks: chunks, until: cancellation)
-            return bytes
+            return chunks.count
         }
         packNames.append(table.name)
         try index(table, in: store, poll: poll)
