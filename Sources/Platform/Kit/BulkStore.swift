@@ -12,8 +12,16 @@ package protocol BulkStore: Sendable {
     /// Hands a part of an object to `body`, piece by piece.
     func read(_ name: String, _ range: Range<Int64>, _ body: @escaping (ByteBuffer) throws -> Void) throws
 
+    /// Sends the start of a part of an object to a client, as far as that works without a copy for each piece. Returns
+    /// the number of bytes. The caller gets the rest from `read`, which also reports any failure.
+    func send(_ name: String, _ range: Range<Int64>, to output: ResponseOutput) -> Int64
+
     /// Removes an object, if it is there.
     func remove(_ name: String) throws
+}
+
+extension BulkStore {
+    package func send(_ name: String, _ range: Range<Int64>, to output: ResponseOutput) -> Int64 { 0 }
 }
 
 /// The places that a service can keep things in: the storage policies of the store.

@@ -139,16 +139,26 @@ package struct Reply: Sendable {
     var directView: (any Sendable)?
 
     package struct Stream: Sendable {
+        /// Gets the client's connection too, if there is one, and may send bytes there in place of `write`.
+        package typealias Send =
+            @Sendable (_ write: @escaping (ByteBuffer) throws -> Void, _ output: ResponseOutput?) throws -> Void
+
         package let length: Int64
-        /// Hands all of them on, piece by piece, and may block.
-        package let produce: @Sendable (_ write: @escaping (ByteBuffer) throws -> Void) throws -> Void
+        let send: Send
 
         package init(
             length: Int64, produce: @escaping @Sendable (_ write: @escaping (ByteBuffer) throws -> Void) throws -> Void
         ) {
-            self.length = length
-            self.produce = produce
+            self.init(length: length, sending: { write, _ in try produce(write) })
         }
+
+        package init(length: Int64, sending send: @escaping Send) {
+            self.length = length
+            self.send = send
+        }
+
+        /// Hands all bytes on, piece by piece, and may block.
+        package func produce(_ write: @escaping (ByteBuffer) throws -> Void) throws { try send(write, nil) }
     }
 
     package init(_ status: UInt16 = 200, _ body: JSONValue? = nil, headers: [(name: String, value: String)] = []) {

@@ -199,14 +199,14 @@ package final class ServiceApplication: HTTPApplication {
 
     /// Sends the body of an answer.
     func send(
-        _ stream: (body: Reply.Stream, transfer: Transfer), _ write: @escaping @Sendable (ByteBuffer) throws -> Void,
+        _ stream: (body: Reply.Stream, transfer: Transfer), to output: ResponseOutput,
         then: @escaping @Sendable (_ isWhole: Bool) -> Void
     ) {
         movers.submit { [logger] activity in
             defer { stream.transfer.end() }
             guard case .active = activity else { return then(false) }
             do {
-                try stream.body.produce(write)
+                try stream.body.send(output.write, output)
                 then(true)
             } catch {
                 if (error as? Fault)?.status != 400 {

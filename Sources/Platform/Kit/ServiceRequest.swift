@@ -70,10 +70,7 @@ final class ServiceRequest: HTTPRequestHandler {
     private let trace: RequestTrace?
     /// The body, where a thread takes it while it comes.
     private let input: Inbox?
-    /// Opens when the client has caught up with what it is sent.
-    private let output = Gate(isOpen: true)
-
-    private static let gone = Fault(400, "The client disconnected.")
+    private let output: ResponseOutput
 
     /// For a body, in or out, that the buffer budget has no room for.
     private static var outOfMemory: Response {
@@ -86,6 +83,7 @@ final class ServiceRequest: HTTPRequestHandler {
         self.application = application
         self.head = head
         self.exchange = exchange
+        output = ResponseOutput(exchange)
         trace = application.recorder.map { RequestTrace($0) }
         guard application.isStreaming(head) else {
             input = nil
@@ -124,12 +122,12 @@ final class ServiceRequest: HTTPRequestHandler {
         bytes = []
     }
 
-    func writabilityChanged(_ writable: Bool) { if writable { output.openWide() } }
+    func writabilityChanged(_ writable: Bool) { if writable { output.becameWritable() } }
 
     func disconnected(_ reason: DisconnectReason) {
         isOver = true
-        input?.end(Self.gone)
-        output.end(Self.gone)
+        input?.end(ResponseOutput.gone)
+        output.disconnected()
         trace?.disconnected(head, exchange)
     }
 
@@ -144,8 +142,8 @@ final class ServiceRequest: HTTPRequestHandler {
     }
 
     private static func send(
-        _ response: Response, _ output: Gate, _ application: ServiceApplication, to exchange: HTTPExchange,
-        _ head: RequestHead, _ trace: RequestTrace?
+        _ response: Response, _ output: ResponseOutput, _ application: ServiceApplication,
+        to exchange: HTTPExchange, _ head: RequestHead, _ trace: RequestTrace?
     ) {
         // Only a read is refused this late: a write has already happened.
         if head.method == .get, response.stream == nil, !exchange.reserveResponse(response.body?.count ?? 0) {
@@ -173,13 +171,7 @@ final class ServiceRequest: HTTPRequestHandler {
             trace?.finish(status: status, requestID: id, head, exchange)
             return exchange.finish()
         }
-        application.send(stream) { bytes in
-            guard output.pass() else { throw gone }
-            exchange.eventLoop.execute {
-                exchange.write(bytes)
-                if exchange.isWritable { output.open() }
-            }
-        } then: { isWhole in
+        application.send(stream, to: output) { isWhole in
             exchange.eventLoop.execute {
                 trace?.finish(status: isWhole ? status : 500, requestID: id, head, exchange)
                 if isWhole { exchange.finish() } else { exchange.abort() }

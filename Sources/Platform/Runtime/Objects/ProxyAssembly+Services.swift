@@ -12,7 +12,9 @@ extension ProxyAssembly {
 
     /// Objects of the store itself, for a service.
     package func stores(in container: String) -> ServiceStores {
-        ServiceStores(loops[0].proxy, eventLoop: loops[0].eventLoop, container: container) { [weak self] in
+        ServiceStores(
+            loops[0].proxy, eventLoop: loops[0].eventLoop, container: container, clientLoops: loops.map(\.proxy)
+        ) { [weak self] in
             self?.storagePolicies ?? []
         }
     }

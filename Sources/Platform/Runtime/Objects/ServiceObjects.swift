@@ -1,4 +1,5 @@
 import Access
+import HTTPServer
 import NIOCore
 import PlatformKit
 import Proxy
@@ -9,10 +10,21 @@ final class ServiceObjects: BulkStore {
     private let eventLoop: any EventLoop
     private let loop: NIOLoopBound<ProxyLoop>
     private let objects: NIOLoopBound<OwnObjects>
+    private let container: String
+    private let policy: UInt8
+    private let clientLoops: [NIOLoopBound<ProxyLoop>]
 
-    /// - Parameter policy: the storage policy that they have.
-    init(_ loop: NIOLoopBound<ProxyLoop>, container: String, policy: UInt8) {
+    /// A shorter range does not repay looking up the container.
+    private static let shortestDirectDownload = 1 << 20
+
+    /// - Parameters:
+    ///   - policy: the storage policy that they have.
+    ///   - clientLoops: the proxy on each event loop that has connections of the service's clients.
+    init(_ loop: NIOLoopBound<ProxyLoop>, container: String, policy: UInt8, clientLoops: [NIOLoopBound<ProxyLoop>]) {
         self.loop = loop
+        self.container = container
+        self.policy = policy
+        self.clientLoops = clientLoops
         eventLoop = loop.value.eventLoop
         objects = NIOLoopBound(OwnObjects(loop.value, container: container, policy: policy), eventLoop: eventLoop)
     }
@@ -123,6 +135,13 @@ final class ServiceObjects: BulkStore {
         }
         defer { eventLoop.execute { reading.end() } }
         while let chunk = try inbox.next() { try body(chunk) }
+    }
+
+    func send(_ name: String, _ range: Range<Int64>, to output: ResponseOutput) -> Int64 {
+        guard range.count >= Self.shortestDirectDownload,
+            let loop = clientLoops.first(where: { $0.eventLoop === output.exchange.eventLoop })
+        else { return 0 }
+        return DirectDownload.send(name, range, in: container, policy: policy, to: output, on: loop)
     }
 
     func remove(_ name: String) throws {

@@ -9,14 +9,18 @@ package final class ServiceStores: BulkStores {
     private let eventLoop: any EventLoop
     private let loop: NIOLoopBound<ProxyLoop>
     private let container: String
+    private let clientLoops: [NIOLoopBound<ProxyLoop>]
     private let policies: @Sendable () -> [StoragePolicy]
     private let known = Mutex<[UInt8: ServiceObjects]>([:])
 
-    /// - Parameter policies: as they are now.
+    /// - Parameters:
+    ///   - clientLoops: the proxy on each event loop that has connections of the service's clients.
+    ///   - policies: as they are now.
     package init(
         _ loop: NIOLoopBound<ProxyLoop>, eventLoop: any EventLoop, container: String,
-        policies: @escaping @Sendable () -> [StoragePolicy]
+        clientLoops: [NIOLoopBound<ProxyLoop>] = [], policies: @escaping @Sendable () -> [StoragePolicy]
     ) {
+        self.clientLoops = clientLoops
         self.eventLoop = eventLoop
         self.loop = loop
         self.container = container
@@ -39,8 +43,8 @@ package final class ServiceStores: BulkStores {
     package func objects(_ place: Int) throws -> any BulkStore {
         let policy = UInt8(clamping: place)
         if let objects = known.withLock({ $0[policy] }) { return objects }
-        let objects = try eventLoop.submit { [loop, container] in
-            ServiceObjects(loop, container: container, policy: policy)
+        let objects = try eventLoop.submit { [loop, container, clientLoops] in
+            ServiceObjects(loop, container: container, policy: policy, clientLoops: clientLoops)
         }.wait()
         return known.withLock { known in
             let first = known[policy] ?? objects

@@ -270,17 +270,32 @@ struct ImageData: Sendable {
             reply.headers.append(("Content-MD5", checksum))
         }
         let wanted = range ?? 0..<size
-        let sources = (cached(image.id, wanted).map { [$0] } ?? []) + copies.map(source)
-        reply.stream = Reply.Stream(length: Int64(wanted.count)) {
-            [id = image.id, owner = image.row.text("owner")] write in
+        let cached = cached(image.id, wanted)
+        let sources = (cached.map { [$0] } ?? []) + copies.map(source)
+        let send: Reply.Stream.Send = { [id = image.id, owner = image.row.text("owner")] write, output in
             var sent = 0
             defer { call.tell(ImageEvents.sending(id, of: owner, bytes: sent, isWhole: sent == wanted.count, call)) }
-            try Self.give(wanted, from: sources) { bytes in
+            if let output, cached == nil { sent = sendDirectly(wanted, of: copies[0], to: output) }
+            guard sent < wanted.count else { return }
+            try Self.give(wanted.lowerBound + Int64(sent)..<wanted.upperBound, from: sources) { bytes in
                 try write(bytes)
                 sent += bytes.readableBytes
             }
         }
+        reply.stream = Reply.Stream(length: Int64(wanted.count), sending: send)
         return reply
+    }
+
+    /// Returns how many bytes of the range the store has sent to the client itself.
+    private func sendDirectly(_ range: Range<Int64>, of upload: Upload, to output: ResponseOutput) -> Int {
+        guard !upload.isSnapshot, let objects = try? backends.objects(upload.store) else { return 0 }
+        var sent = 0
+        for (name, part) in parts(range, of: upload) {
+            let count = Int(objects.send(name, part, to: output))
+            sent += count
+            if count < part.count { break }
+        }
+        return sent
     }
 
     /// What has the bytes of an image, and hands a range of them on.
@@ -324,13 +339,16 @@ struct ImageData: Sendable {
     func give(_ range: Range<Int64>, of upload: Upload, to write: @escaping (ByteBuffer) throws -> Void) throws {
         guard !upload.isSnapshot else { return try give(range, ofSnapshot: upload, to: write) }
         let objects = try backends.objects(upload.store)
-        var place = range.lowerBound
-        while place < range.upperBound {
-            let number = place / piece
+        for (name, part) in parts(range, of: upload) { try objects.read(name, part, write) }
+    }
+
+    /// The objects that hold a range, and the part of each.
+    private func parts(_ range: Range<Int64>, of upload: Upload) -> [(name: String, part: Range<Int64>)] {
+        guard !range.isEmpty else { return [] }
+        return (range.lowerBound / piece...(range.upperBound - 1) / piece).map { number in
             let start = number * piece
-            let end = min(range.upperBound, start + piece)
-            try objects.read(Self.name(upload, Int(number)), place - start..<end - start, write)
-            place = end
+            let part = max(range.lowerBound - start, 0)..<min(range.upperBound - start, piece)
+            return (Self.name(upload, Int(number)), part)
         }
     }
 
