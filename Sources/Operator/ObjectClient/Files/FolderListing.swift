@@ -31,8 +31,9 @@ struct FolderListing {
     private mutating func read(_ parent: LocalPath, _ filter: PathFilter, _ needsContents: Bool) throws -> [LocalPath] {
         var folders: [LocalPath] = []
         let folder = try LocalPath.openFolder(parent.description, creating: false)
+        let prefix = parent.name.asFolder
         for name in try DirectoryListing.names(in: folder.path) where !PartialFile.isName(name) {
-            let path = try LocalPath(parent.name.asFolder + ObjectKey(name), in: parent.root)
+            let path = LocalPath(trusting: prefix + ObjectKey(name), in: parent.root)
             guard !filter.excludes(path.name) else { continue }
             do {
                 guard let status = try folder.status(of: name) else {

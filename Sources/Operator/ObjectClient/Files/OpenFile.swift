@@ -60,11 +60,13 @@ final class OpenFile: Sendable {
         }
     }
 
-    func write(_ bytes: [UInt8], at offset: Int64) throws {
+    func write(_ bytes: [UInt8], at offset: Int64) throws { try bytes.withUnsafeBytes { try write($0, at: offset) } }
+
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws {
         var done = 0
-        while done < bytes.count {
+        while done < bytes.count, let start = bytes.baseAddress {
             done += try FileError.check("write", path) {
-                bytes[done...].withUnsafeBytes { pwrite(descriptor, $0.baseAddress, $0.count, Int(offset) + done) }
+                pwrite(descriptor, start + done, bytes.count - done, Int(offset) + done)
             }
         }
     }

@@ -1,4 +1,3 @@
-import CKernel
 import LocalNode
 import S3Protocol
 
@@ -76,10 +75,12 @@ package struct Download: Sendable {
         let hasOwnMode = context.settings.preservesAttributes && head.fileAttributes.permissions != nil
         let partial = try PartialFile(for: target, isPrivate: hasOwnMode)
         try partial.file.resize(to: receipts.upperBound)
+        let isNeverRead = !partial.isResumed && (combined != nil || check == nil && context.receipts == nil)
         let ranges = try context.mapParts(of: size, partSize: partSize) { index, range in
             let slot = receipts.piece(index, of: Self.receiptSize)
             let checksum = try save(
-                range, of: head.entry, in: partial.file, receiptAt: slot, combined?.algorithm ?? .crc32c)
+                range, of: head.entry, in: partial.file, receiptAt: slot, combined?.algorithm ?? .crc32c,
+                bypassesCache: isNeverRead)
             return (checksum: checksum, length: UInt64(range.count))
         }
         let matches = try combined.map { $0 == Checksum.fullObject(ranges) } ?? check?.matches(partial.file, size: size)
@@ -105,7 +106,7 @@ package struct Download: Sendable {
 
     private func save(
         _ range: Range<Int64>, of object: ObjectEntry, in file: OpenFile, receiptAt slot: Range<Int64>,
-        _ algorithm: ChecksumAlgorithm
+        _ algorithm: ChecksumAlgorithm, bypassesCache: Bool
     ) throws -> Checksum {
         func receipt(_ checksum: Checksum) -> [UInt8]? {
             object.etag.map {
@@ -120,16 +121,14 @@ package struct Download: Sendable {
                 return checksum
             }
         }
-        // Only an optimization: where it fails, the writes allocate the blocks or report the full disk.
-        _ = kernel_allocate(file.descriptor, Int(range.lowerBound), range.count)
+        let writer = RangeWriter(file, range: range, bypassesCache: bypassesCache)
         var running = RunningChecksum(algorithm)
-        var offset = range.lowerBound
         try context.client.read(object, range: range) { chunk in
             chunk.withUnsafeBytes { running.update($0) }
-            try file.write(chunk, at: offset)
-            offset += Int64(chunk.count)
+            try writer.append(chunk)
             advance(by: chunk.count)
         }
+        try writer.flush()
         let checksum = Checksum(algorithm, running.finish())
         if let receipt = receipt(checksum) { try file.write(receipt, at: slot.lowerBound) }
         return checksum
