@@ -77,7 +77,8 @@ struct KeyImport {
     private func transfer(_ version: KeyMatch.Version, condition: [HTTPField]? = nil) -> VersionImport {
         var transfer = pass.copier.version(version.original, as: version.id.text)
         transfer.marked = VersionImport.Marked(
-            origin: origin, flags: pass.flags, condition: condition, progress: pass.progress)
+            origin: origin, flags: pass.flags, condition: condition, progress: pass.progress,
+            countsTags: pass.source.isMinIO)
         return transfer
     }
 

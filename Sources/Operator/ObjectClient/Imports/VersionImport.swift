@@ -32,7 +32,18 @@ struct VersionImport: Sendable {
         /// Set for a bucket without versions: what the object that is replaced has to be.
         var condition: [HTTPField]?
         let progress: ImportProgress
+        /// Whether the source's responses say if an object has tags.
+        var countsTags = false
     }
+
+    /// What the source says about the version. A small one comes with its bytes.
+    private struct Original {
+        let head: ObjectHead
+        var bytes: [UInt8]?
+    }
+
+    /// The object is not as small as it was listed.
+    private struct TooLarge: Error {}
 
     let entry: ObjectEntry
     let source: S3Client
@@ -44,6 +55,8 @@ struct VersionImport: Sendable {
 
     /// The bytes that are in memory at a time.
     private static let pieceSize: Int64 = 8 << 20
+    /// Up to this size, an import reads an object's headers and bytes with one request.
+    private static let smallSize: Int64 = 256 << 10
     /// For an object that is too large for one request, and whose parts are not known.
     private static let partSize: Int64 = 5 << 30
 
@@ -60,12 +73,14 @@ struct VersionImport: Sendable {
             try client.send(S3Request("DELETE", target, query: ["ringfort-replica": ""], headers: headers))
             return true
         }
-        guard let head = try recovered?.head ?? S3Failure.ignoring(400, in: { try source.head(entry) }) else {
+        guard let original = try S3Failure.ignoring(400, in: readOriginal) else {
             throw CommandError("it cannot be read; it may be encrypted with a client's key (SSE-C)")
         }
+        let head = original.head
         let identity = try self.identity(head)
         if let condition = marked?.condition {
-            guard try S3Failure.ignoring(412, in: { try upload(head, identity, condition: condition) }) != nil else {
+            guard try S3Failure.ignoring(412, in: { try upload(original, identity, condition: condition) }) != nil
+            else {
                 throw CommandError("it changed while it was copied; import again")
             }
             return true
@@ -74,7 +89,7 @@ struct VersionImport: Sendable {
         let isMissing = found == "missing"
         if isMissing {
             // A repeated request finds the version that the first one made.
-            func store() throws { _ = try S3Failure.ignoring(412) { try upload(head, identity) } }
+            func store() throws { _ = try S3Failure.ignoring(412) { try upload(original, identity) } }
             if let recovered,
                 let key = ReplicaImport.neededKey(head.sourceKey, predatesDefault: recovered.predatesDefault)
             {
@@ -168,10 +183,28 @@ struct VersionImport: Sendable {
 
     // MARK: The bytes
 
+    private func readOriginal() throws -> Original {
+        guard marked != nil, entry.size <= Self.smallSize else {
+            return Original(head: try recovered?.head ?? source.head(entry))
+        }
+        var head: ObjectHead?
+        var bytes: [UInt8] = []
+        do {
+            try source.read(entry) { found in
+                guard found.entry.size <= Self.smallSize else { throw TooLarge() }
+                head = found
+            } receive: {
+                bytes += $0
+            }
+        } catch is TooLarge { head = nil }
+        return try head.map { Original(head: $0, bytes: bytes) } ?? Original(head: source.head(entry))
+    }
+
     /// Checks the bytes against the source's checksum, or its ETag if that is made of MD5s, before the version exists.
-    private func upload(_ head: ObjectHead, _ identity: [HTTPField], condition: [HTTPField] = []) throws {
-        let object = head.entry
-        let tags = try source.tagQuery(of: entry)
+    private func upload(_ original: Original, _ identity: [HTTPField], condition: [HTTPField] = []) throws {
+        let (head, object) = (original.head, original.head.entry)
+        let mayHaveTags = marked?.countsTags != true || head.response.bytes(of: "x-amz-tagging-count") != nil
+        let tags = mayHaveTags ? try source.tagQuery(of: entry) : ""
         let ciphertext = Self.ciphertext(in: head.response)
         let commit = identity + mark(tags: tags) + condition
         var headers = attributes(of: head, tags: tags) + ciphertext
@@ -181,7 +214,7 @@ struct VersionImport: Sendable {
         guard ciphertext.isEmpty || known != nil || object.etag?.contains("-") != true else { throw Self.unknownParts }
         guard known != nil || object.size > Self.partSize else {
             if ciphertext.isEmpty { headers += Self.checksum(of: head) }
-            return try put(object, headers: commit + headers, md5: digest?.partCount == nil ? digest?.value : nil)
+            return try put(original, headers: commit + headers, md5: digest?.partCount == nil ? digest?.value : nil)
         }
         let sizes =
             known
@@ -217,10 +250,12 @@ struct VersionImport: Sendable {
         }
     }
 
-    private func put(_ object: ObjectEntry, headers: [HTTPField], md5: Checksum?) throws {
+    private func put(_ original: Original, headers: [HTTPField], md5: Checksum?) throws {
+        let object = original.head.entry
         let check = md5.map { [HTTPField("Content-MD5", $0.base64.text)] } ?? []
         do {
-            try send(S3Request("PUT", target, headers: headers + check), 0..<object.size, of: object)
+            let request = S3Request("PUT", target, headers: headers + check)
+            try send(request, 0..<object.size, of: object, bytes: original.bytes)
         } catch let failure as S3Failure where failure.code == "BadDigest" {
             // Every attempt has failed, so the object is damaged. A temporary failure would end the whole import.
             throw ContentCheck.mismatch
@@ -276,11 +311,19 @@ struct VersionImport: Sendable {
     private static var unknownParts: any Error { S3Failure.malformed("the parts of an SSE-C object are not known") }
 
     /// Returns the ETag.
+    ///
+    /// - Parameter bytes: of the range, if they have been read. A retry reads them again, in case they were damaged.
     @discardableResult
-    private func send(_ request: S3Request, _ range: Range<Int64>, of object: ObjectEntry, _ check: PartsCheck? = nil)
-        throws -> String
-    {
+    private func send(
+        _ request: S3Request, _ range: Range<Int64>, of object: ObjectEntry, _ check: PartsCheck? = nil,
+        bytes: [UInt8]? = nil
+    ) throws -> String {
+        var unsent = bytes
         let response = try client.send(request) {
+            if let bytes = unsent.take() {
+                marked?.progress.advance(bytes: bytes.count)
+                return .bytes(bytes)
+            }
             var offset = range.lowerBound
             return .stream(length: Int64(range.count)) {
                 guard offset < range.upperBound else { return nil }
