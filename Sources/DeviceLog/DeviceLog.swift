@@ -30,6 +30,7 @@ package final class DeviceLog: Sendable {
     package var reservationFile: ReservationFile { stream.reservationFile }
     /// For everything that may block.
     package let workers: DeviceWorkers
+    package let coldReads: ColdReads
     package var scheduler: DiskScheduler { stream.scheduler }
     package let packer: BodyPacker
     let watched: WatchedFileSystem
@@ -159,6 +160,7 @@ package final class DeviceLog: Sendable {
             configuration: configuration, catalog: catalog, queue: queue, writer: writer, unconfirmed: unconfirmed,
             reader: reader, space: space, reservationFile: ReservationFile(directory, catalog, logger), logger: logger)
         workers = DeviceWorkers(configuration, stream.scheduler)
+        coldReads = ColdReads(isEnabled: !configuration.isRotational)
         packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
         lostRecords = LostRecords(catalog, in: directory)
         state = Mutex(
@@ -371,7 +373,7 @@ package final class DeviceLog: Sendable {
             QueuedOperation(
                 operation: .write(write), completion: completion, size: size, blob: write.blob, isPatient: isPatient,
                 reserveAccess: reserveAccess), isCold: cold != nil)
-        if let cold, error == nil { workers.submit(as: isPatient ? .repair : .request) { [self] in lookUp(cold) } }
+        if let cold, error == nil { coldReads.lookUp(cold, in: self, for: completion.sink, isPatient: isPatient) }
         return error
     }
 

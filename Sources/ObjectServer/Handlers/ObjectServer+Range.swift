@@ -6,7 +6,9 @@ import StorageWire
 extension ObjectServer {
     func readRange(_ read: ReadRange, call: ServerCall) {
         guard let log = device(read.address.device, call: call) else { return }
-        shares.admitRead(bytes: read.length, on: call.eventLoop) { [self] in send(read, from: log, call: call) }
+        shares.admitRead(bytes: read.totalLength, on: call.eventLoop) { [self] in
+            read.further.isEmpty ? send(read, from: log, call: call) : ScatteredRead(read, from: log).respond(to: call)
+        }
     }
 
     private func send(_ read: ReadRange, from log: DeviceLog, call: ServerCall) {
@@ -44,11 +46,7 @@ extension ObjectServer {
         -> StorageReply
     {
         guard case .live(let object) = state else { return .absent }
-        let bytes: ByteBuffer?
-        switch object.body {
-        case .inline(let body): bytes = body.getSlice(at: body.readerIndex + Int(read.offset), length: read.length)
-        case .blob(let reader): bytes = try reader.read(offset: read.offset, length: read.length, mayBlock: mayBlock)
-        }
+        let bytes = try object.bytes(at: read.offset, length: read.length, mayBlock: mayBlock)
         return response(to: read, state, body: bytes)
     }
 

@@ -15,15 +15,27 @@ extension ObjectServer {
             case .foreign: return call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
             }
         }
-        do throws(DeviceLogError) {
-            if read.wanted == .version { return call.reply(StorageReply.of(try log.version(of: key, mayBlock: false))) }
-            let state = try log.object(key, body: Self.body(read.wanted), mayBlock: false)
-            answer(read, state, from: log, call: call)
-        } catch .wouldBlock {
+        guard !readFromMemory(read, log, key, call) else { return }
+        log.coldReads.retry(on: read.isRepair ? nil : call.eventLoop) { [self] in
+            readFromMemory(read, log, key, call)
+        } otherwise: { [self] in
             readOnWorker(read, log, key, call)
+        }
+    }
+
+    /// Returns false, and does not respond, if it would have to wait for the disk.
+    private func readFromMemory(_ read: ReadObject, _ log: DeviceLog, _ key: ObjectKey, _ call: ServerCall) -> Bool {
+        do throws(DeviceLogError) {
+            if read.wanted == .version {
+                call.reply(StorageReply.of(try log.version(of: key, mayBlock: false)))
+            } else {
+                answer(read, try log.object(key, body: Self.body(read.wanted), mayBlock: false), from: log, call: call)
+            }
         } catch {
+            guard error != .wouldBlock else { return false }
             call.reply(.failed(StorageFailure(error)))
         }
+        return true
     }
 
     func readBody(_ read: ReadBody, call: ServerCall) {
