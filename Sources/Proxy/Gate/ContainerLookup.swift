@@ -25,9 +25,13 @@ struct ContainerLookup {
 
     func account(_ name: [UInt8], acceptsMinority: Bool) async throws -> Account {
         let target = TableTarget(cluster: loop.cluster, account: name)
-        if let head = cache.head(ofAccount: target.hash, now: loop.eventLoop.now) {
-            return Account(isUsable: true, head: head)
+        func cached() -> Account? {
+            cache.head(ofAccount: target.hash, now: loop.eventLoop.now).map { Account(isUsable: true, head: $0) }
         }
+        if let known = cached() { return known }
+        let lookup = await cache.lookups.leadOrAwait(target.hash, on: loop)
+        defer { cache.lookups.end(lookup) }
+        if let known = cached() { return known }
         let generation = cache.generation
         var isCertain = true
         let acceptMinority = { (_: TableState) in
@@ -49,6 +53,9 @@ struct ContainerLookup {
 
     /// Returns `nil` if there is no such container, or no account for it.
     func container(_ name: [UInt8], in account: [UInt8]) async throws -> ContainerFacts? {
+        if let known = cachedContainer(name, in: account) { return known }
+        let lookup = await cache.lookups.leadOrAwait(loop.hash(account: account, container: name), on: loop)
+        defer { cache.lookups.end(lookup) }
         if let known = cachedContainer(name, in: account) { return known }
         return try await readContainer(name, in: account)
     }

@@ -129,9 +129,11 @@ extension ProxyRequest {
         try await loop.replicas.recount(table, state, waits: head.method == .head)
     }
 
-    func list(_ table: TableTarget, _ query: ListTable) async throws(OperationError) -> ListingPage {
+    func list(_ table: TableTarget, _ query: ListTable, sharded: TableHead? = nil)
+        async throws(OperationError) -> ListingPage
+    {
         try await loop.replicas.listForClient(
             table, query, acceptsMinority: table.kind == .container ? loop.cluster.acceptsMinority : nil,
-            reserve: exchange.reserveDocument)
+            sharded: sharded, reserve: exchange.reserveDocument)
     }
 }

@@ -93,13 +93,18 @@ package struct BucketPermit {
     ///
     /// - Parameter conditions: the listing's values of `s3:prefix` and the like, for the Swift API.
     package func list(_ query: ListTable, conditions: [String: [UInt8]] = [:]) async throws -> ListingPage {
-        try confirmed(try await request.list(table, query), conditions: conditions)
+        try confirmed(try await request.list(table, query, sharded: shardedHead), conditions: conditions)
     }
 
     /// Like `list`, for a page that is small enough not to queue behind large listings.
     package func listUnqueued(_ query: ListTable) async throws -> ListingPage {
-        try confirmed(try await loop.replicas.list(table, query, acceptsMinority: loop.cluster.acceptsMinority))
+        let acceptsMinority = loop.cluster.acceptsMinority
+        return try confirmed(
+            try await loop.replicas.list(table, query, acceptsMinority: acceptsMinority, sharded: shardedHead))
     }
+
+    /// A listing of the Swift API shows the container's metadata, so it needs the current head.
+    private var shardedHead: TableHead? { request.call.api == .swift ? nil : facts?.leasedShardedHead(on: loop) }
 
     private func confirmed(_ page: ListingPage, conditions: [String: [UInt8]] = [:]) throws -> ListingPage {
         try confirm(page.state, conditions: conditions)
