@@ -275,34 +275,20 @@ package final class DeviceLog: Sendable {
         let isLong = entry.body.length > configuration.longestInlineRecord && !reader.isDirect
         if entry.blob == 0, wanted == .none || isLong {
             let (header, bytes) = try reader.metadata(at: entry.body, mayBlock: mayBlock)
-            try check(header, key, entry)
-            if wanted == .none { return object(entry, metadata ?? bytes, header, .inline(ByteBuffer())) }
-            if header.hasPackedBody { return object(entry, metadata ?? bytes, header, try openPacked(header, entry, mayBlock)) }
+            try header.check(isPutOf: key, entry)
+            if wanted == .none { return StoredObject(entry, metadata ?? bytes, header, .inline(ByteBuffer())) }
+            if header.hasPackedBody { return StoredObject(entry, metadata ?? bytes, header, try openPacked(header, entry, mayBlock)) }
         }
         var (header, content) = try reader.record(at: entry.body, mayBlock: mayBlock)
-        try check(header, key, entry)
+        try header.check(isPutOf: key, entry)
         guard let own = content.readSlice(length: Int(header.metadataLength)),
             let body = content.readSlice(length: Int(header.bodyLength))
         else { throw .corrupt }
         // A direct read has verified a packed body as a whole.
-        if header.hasPackedBody, !reader.isDirect { return object(entry, metadata ?? own, header, try openPacked(header, entry, mayBlock)) }
+        if header.hasPackedBody, !reader.isDirect { return StoredObject(entry, metadata ?? own, header, try openPacked(header, entry, mayBlock)) }
         let stored: StoredBody =
             entry.blob == 0 ? .inline(try header.originalBody(body)) : .blob(try openBlob(body, header, key, entry))
-        return object(entry, metadata ?? own, header, stored)
-    }
-
-    private func object(
-        _ entry: ObjectEntry, _ metadata: ByteBuffer, _ header: RecordHeader, _ body: StoredBody
-    ) -> StoredObject {
-        StoredObject(
-            timestamp: entry.timestamp, dataTimestamp: entry.dataTimestamp, metadata: metadata,
-            bodyLength: Int64(clamping: header.bodyTotal), body: body)
-    }
-
-    private func check(_ header: RecordHeader, _ key: ObjectKey, _ entry: ObjectEntry) throws(DeviceLogError) {
-        guard header.kind == .put, header.objectKey == key, header.dataTimestamp == entry.dataTimestamp else {
-            throw .corrupt
-        }
+        return StoredObject(entry, metadata ?? own, header, stored)
     }
 
     private func openPacked(_ header: RecordHeader, _ entry: ObjectEntry, _ mayBlock: Bool) throws(DeviceLogError) -> StoredBody {
@@ -422,6 +408,20 @@ package final class DeviceLog: Sendable {
         } catch {
             throw DeviceLogError(error)
         }
+    }
+}
+
+extension StoredObject {
+    fileprivate init(_ entry: ObjectEntry, _ metadata: ByteBuffer, _ header: RecordHeader, _ body: StoredBody) {
+        self.init(
+            timestamp: entry.timestamp, dataTimestamp: entry.dataTimestamp, metadata: metadata,
+            bodyLength: Int64(clamping: header.bodyTotal), body: body)
+    }
+}
+
+extension RecordHeader {
+    fileprivate func check(isPutOf key: ObjectKey, _ entry: ObjectEntry) throws(DeviceLogError) {
+        guard kind == .put, objectKey == key, dataTimestamp == entry.dataTimestamp else { throw .corrupt }
     }
 }
 

@@ -37,18 +37,18 @@ extension ObjectServer {
         log.reply(to: call, inBackground: true) { .replication(try query.reply(from: log)) }
     }
 
-    private func areValid(_ partitions: [UInt32], _ partPower: UInt8, _ call: ServerCall) -> Bool {
-        let isAscending = zip(partitions, partitions.dropFirst()).allSatisfy { $0 < $1 }
-        let isValid = isAscending && partitions.last.map { UInt64($0) < 1 << UInt64(partPower) } ?? true
-        if !isValid { call.reply(.failed(StorageFailure(.malformed, "not partitions in ascending order"))) }
-        return isValid
-    }
-
     func objects(_ query: ObjectsQuery, call: ServerCall) {
         guard let log = device(query.device, call: call) else { return }
         // Many small reads: one thread would make them wait for each other.
         log.reply(to: call, as: .repair) { .replication(.objects(log.replicaObjects(query))) }
     }
+}
+
+private func areValid(_ partitions: [UInt32], _ partPower: UInt8, _ call: ServerCall) -> Bool {
+    let isAscending = zip(partitions, partitions.dropFirst()).allSatisfy { $0 < $1 }
+    let isValid = isAscending && partitions.last.map { UInt64($0) < 1 << UInt64(partPower) } ?? true
+    if !isValid { call.reply(.failed(StorageFailure(.malformed, "not partitions in ascending order"))) }
+    return isValid
 }
 
 extension DeviceLog {
