@@ -1,6 +1,6 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
-.PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
+.PHONY: bench-cluster bench-listings bench-width bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
 .PHONY: bench-replication bench-instructions
 .PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-disks bench-s3-daily bench-commands bench-audit
 
@@ -72,10 +72,10 @@ bench-disks: release
 	scripts/install-dependencies peers
 	TMPDIR=/dev/shm .venv/bin/python benchmarks/Scale/disks.py $(ARGS)
 
-# What small requests cost the server through the S3 API, against the Swift API.
-bench-s3: release
-	scripts/install-dependencies peers
-	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+# CPU time of every kind of request, beside MinIO, SeaweedFS, mc and s5cmd. As root. `make bench-width ARGS="--rows HTTPS"`.
+bench-width: release
+	scripts/install-dependencies s3-peers
+	/usr/bin/python3 benchmarks/S3Peers/width.py $(ARGS)
 
 # How close a limited user gets to the limit on three nodes.
 .PHONY: bench-limits
@@ -97,14 +97,14 @@ bench-commands: release
 bench-compression: release
 	python3 benchmarks/Compression/bench.py $(ARGS)
 
-# The same S3 load on Ringfort, MinIO, Garage, SeaweedFS and nginx. `make bench-s3-peers ARGS="--peers DIRECTORY"`.
+# The same S3 load on Ringfort, MinIO, Garage, SeaweedFS and nginx. `make bench-s3-peers ARGS="--rows put4k"`.
 bench-s3-peers: release
-	scripts/install-dependencies peers
+	scripts/install-dependencies s3-peers
 	/usr/bin/python3 benchmarks/S3Peers/compare.py $(ARGS)
 
-# Signed payloads, versions, copies, ranges and TLS, beside MinIO and SeaweedFS. `make bench-s3-daily ARGS="--peers DIRECTORY"`.
+# Signed payloads, versions, copies, ranges and TLS, beside MinIO and SeaweedFS. `make bench-s3-daily ARGS="--rows TLS"`.
 bench-s3-daily: release
-	scripts/install-dependencies peers
+	scripts/install-dependencies s3-peers
 	/usr/bin/python3 benchmarks/S3Peers/daily.py $(ARGS)
 
 # Instructions for one small S3 request; needs valgrind. `make bench-instructions ARGS="PROGRAM OTHER_PROGRAM"`.

@@ -5,7 +5,6 @@ The two programs take turns in short rounds, and each round is compared with its
 
 import argparse
 import json
-import os
 import statistics
 import subprocess
 import sys
@@ -14,7 +13,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from compare import HERE, run_row
-from stores import STARTS, Programs, start_ringfort
+from stores import STARTS, Programs, enter_own_network, start_ringfort
 
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
 
@@ -69,9 +68,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=2, help="of a round (%(default)s)")
     options = parser.parse_args()
-    if not os.environ.get("IN_OWN_NETWORK"):
-        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, "IN_OWN_NETWORK": "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    enter_own_network()
     package, development = options.package.resolve(), options.development.resolve()
     programs = Programs(package, HERE)
     STARTS["development"] = lambda system, _: start_ringfort(system, Programs(development, HERE))

@@ -10,10 +10,8 @@ import hashlib
 import os
 import random
 import re
-import signal
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable
@@ -22,7 +20,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from compare import HERE, KIB, MIB
-from stores import REGION, STARTS, Programs, System, start_ringfort, until
+from stores import PEER_PROGRAMS, REGION, STARTS, Programs, System, enter_own_network, start_ringfort, until
 
 # Runs one round, and returns the requests, the seconds and the errors.
 Round = Callable[[], tuple[int, float, int]]
@@ -210,17 +208,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--ringfort", type=Path, default=HERE.parents[1] / ".build/release/ringfort")
     parser.add_argument("--previous", type=Path, help="another Ringfort program, which --only then calls `previous`")
-    parser.add_argument("--peers", type=Path, default=Path("/usr/local/bin"), help="where minio, weed and s5cmd are")
+    parser.add_argument("--peers", type=Path, default=PEER_PROGRAMS, help="where minio, weed and s5cmd are")
     parser.add_argument("--directory", type=Path, default=Path("/var/tmp"), help="for the stores' data (%(default)s)")
     parser.add_argument("--only", default="ringfort,minio,seaweedfs", help="%(default)s")
     parser.add_argument("--rows", default="", help="a regular expression that the names of the rows must contain")
     parser.add_argument("--seconds", type=int, default=2, help="of a round (%(default)s)")
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()
-    if not os.environ.get("IN_OWN_NETWORK"):
-        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, "IN_OWN_NETWORK": "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    enter_own_network()
     programs = Programs(options.ringfort.resolve(), options.peers.resolve())
     if options.previous:
         STARTS["previous"] = lambda system, _: start_ringfort(system, Programs(options.previous.resolve(), HERE))

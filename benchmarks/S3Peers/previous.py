@@ -4,17 +4,12 @@ The two programs take turns in short rounds, and each round is compared with its
 """
 
 import argparse
-import os
 import statistics
-import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 from compare import HERE, run_row
-from stores import STARTS, Programs, start_ringfort
-
-BUILD = HERE.parents[1] / ".build"
+from stores import BUILD, STARTS, Programs, enter_own_network, start_ringfort
 
 
 def main() -> None:
@@ -24,9 +19,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=12)
     parser.add_argument("--seconds", type=int, default=2, help="of a round (%(default)s)")
     options = parser.parse_args()
-    if not os.environ.get("IN_OWN_NETWORK"):
-        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, "IN_OWN_NETWORK": "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    enter_own_network()
     STARTS["previous"] = lambda system, _: start_ringfort(system, Programs(options.previous.resolve(), HERE))
     programs, names = Programs(options.program.resolve(), HERE), ["previous", "ringfort"]
 

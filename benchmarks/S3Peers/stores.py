@@ -21,29 +21,56 @@ from urllib.parse import quote
 # In the form that Garage requires.
 ACCESS, SECRET, REGION = "GK" + "0123456789abcdef01234567", "ab" * 32, "us-east-1"
 ERASURE_CODED, DEGRADED, LOST_DEVICES = "ringfort-4+2", "ringfort-4+2-lost", "d[12]"
+BUILD = Path(__file__).resolve().parents[2] / ".build"
+# `scripts/install-dependencies s3-peers` fills it.
+PEER_PROGRAMS = BUILD / "s3-peers/bin"
+RSA_KEY, ELLIPTIC_KEY = "rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-256"
 T = TypeVar("T")
 
 
 class Programs(NamedTuple):
     ringfort: Path
-    # The directory with minio, garage and weed.
+    # The directory with minio, mc, garage, weed and s5cmd.
     peers: Path
+
+
+class Signer:
+    """Makes signatures of version 4, dated now."""
+
+    def __init__(self, secret: str, service: str = "s3") -> None:
+        self.stamp = datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")
+        self.scope = f"{self.stamp[:8]}/{REGION}/{service}/aws4_request"
+        self.key = ("AWS4" + secret).encode()
+        for part in self.scope.split("/"):
+            self.key = hmac.digest(self.key, part.encode(), "sha256")
+
+    def sign(self, canonical: str) -> str:
+        return self.code("AWS4-HMAC-SHA256", hashlib.sha256(canonical.encode()).hexdigest())
+
+    def sign_chunk(self, chunk: bytes, previous: str) -> str:
+        digests = (hashlib.sha256(data).hexdigest() for data in (b"", chunk))
+        return self.code("AWS4-HMAC-SHA256-PAYLOAD", previous, *digests)
+
+    def code(self, algorithm: str, *lines: str) -> str:
+        return hmac.digest(self.key, "\n".join([algorithm, self.stamp, self.scope, *lines]).encode(), "sha256").hex()
 
 
 class System:
     """One running store."""
 
-    def __init__(self, name: str, port: int, folder: Path, has_tls: bool = False) -> None:
+    def __init__(self, name: str, port: int, folder: Path, has_tls: bool = False, key: str = RSA_KEY) -> None:
         self.name, self.port, self.folder, self.has_tls = name, port, folder, has_tls
         self.url = f"{'https' if has_tls else 'http'}://127.0.0.1:{port}"
         self.access, self.secret = ACCESS, SECRET
         self.is_warm = False
+        # Further variables for its processes.
+        self.environment: dict[str, str] = {}
         self.processes: list[subprocess.Popen[bytes]] = []
         folder.mkdir(parents=True)
         # Under the names that MinIO looks for.
         self.certificate, self.key = folder / "public.crt", folder / "private.key"
         if has_tls:
-            command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench -addext subjectAltName=IP:127.0.0.1"
+            command = f"openssl req -x509 -newkey {key} -nodes -subj /CN=bench -addext subjectAltName=IP:127.0.0.1"
             files = ["-keyout", str(self.key), "-out", str(self.certificate)]
             subprocess.run([*command.split(), *files], check=True, capture_output=True)
 
@@ -55,7 +82,7 @@ class System:
                 stdout=log,
                 stderr=log,
                 cwd=self.folder,
-                env={**os.environ, **(env or {})},
+                env={**os.environ, **self.environment, **(env or {})},
                 start_new_session=True,
             )
         )
@@ -91,17 +118,8 @@ class System:
 
     def signer(self) -> tuple[str, str, Callable[[str], str]]:
         """The time, the scope, and what signs a canonical request."""
-        now = datetime.datetime.now(datetime.timezone.utc)
-        stamp, scope = now.strftime("%Y%m%dT%H%M%SZ"), now.strftime("%Y%m%d") + f"/{REGION}/s3/aws4_request"
-        key = ("AWS4" + self.secret).encode()
-        for part in scope.split("/"):
-            key = hmac.digest(key, part.encode(), "sha256")
-
-        def sign(canonical: str) -> str:
-            text = f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
-            return hmac.digest(key, text.encode(), "sha256").hex()
-
-        return stamp, scope, sign
+        signer = Signer(self.secret)
+        return signer.stamp, signer.scope, signer.sign
 
     def heads(
         self, method: str, targets: Iterable[tuple[str, str, dict[str, str]]], body: bytes = b""
@@ -118,10 +136,10 @@ class System:
             lines += [f"content-length:{len(body)}"] * (method == "PUT")
             yield "|".join([f"{method} {path}{'?' * bool(query)}{query} HTTP/1.1", *lines, "", ""])
 
-    def connect(self) -> http.client.HTTPConnection:
+    def connect(self, context: ssl.SSLContext | None = None) -> http.client.HTTPConnection:
         if not self.has_tls:
             return http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
-        context = ssl.create_default_context(cafile=self.certificate)
+        context = context or ssl.create_default_context(cafile=self.certificate)
         return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=120, context=context)
 
     def send(self, method: str, path: str, headers: dict[str, str]) -> None:
@@ -140,6 +158,14 @@ class System:
         connection.request(method, next(self.signed(method, [path], extra)), body, headers or {})
         response = connection.getresponse()
         return response.status, response.read()
+
+
+def enter_own_network() -> None:
+    """Runs the script again in a network namespace that has only loopback."""
+    if not os.environ.get("IN_OWN_NETWORK"):
+        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, "IN_OWN_NETWORK": "1"})
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 
 
 def until(check: Callable[[], T], what: str) -> T:
@@ -180,8 +206,12 @@ def fragment_files(s: System, devices: str) -> list[Path]:
 
 
 def lose_fragments(s: System, programs: Programs, objects: int) -> None:
-    """Replaces two of the six devices with empty ones, and keeps their fragments from being rebuilt."""
     until(lambda: len(fragment_files(s, "*")) == 6 * objects, "six fragments of each object")
+    lose_devices(s, programs)
+
+
+def lose_devices(s: System, programs: Programs) -> None:
+    """Replaces two of the six devices with empty ones, and keeps their fragments from being rebuilt."""
     administer(s, programs, "workers", "pause", "object-replicator")
     s.processes[0].terminate()
     s.processes.pop().wait()
@@ -253,7 +283,7 @@ def start_seaweedfs(s: System, programs: Programs) -> None:
                     {
                         "name": "bench",
                         "credentials": [{"accessKey": ACCESS, "secretKey": SECRET}],
-                        "actions": ["Admin", "Read", "Write", "List"],
+                        "actions": ["Admin", "Read", "Write", "List", "Tagging"],
                     }
                 ]
             }
@@ -264,13 +294,14 @@ def start_seaweedfs(s: System, programs: Programs) -> None:
         "server",
         "-ip=127.0.0.1",
         f"-dir={s.folder}",
-        "-volume.max=0",
+        "-volume.max=400",
         "-master.volumeSizeLimitMB=2000",
         "-master.telemetry=false",
         "-s3",
         f"-s3.port={s.port}",
         "-s3.port.iceberg=0",
         f"-s3.config={s.folder}/s3.json",
+        *([f"-s3.cert.file={s.certificate}", f"-s3.key.file={s.key}"] if s.has_tls else []),
     )
 
 
