@@ -8,7 +8,11 @@ import random
 import socket
 import ssl
 import subprocess
+import time
 import urllib.request
+
+import boto3
+import botocore.config
 
 from harness.ringfort import CLIENT, call, ringfort
 from harness.s3 import connect, environment
@@ -68,6 +72,26 @@ class OwnAuthorityTests(JoinTestCase):
                       "--s3-provider", "Other", "--s3-env-auth", "--s3-endpoint", facts["AWS_ENDPOINT_URL"],
                       "copyto", ":s3:demo/again", self.scratch / "third")  # fmt: skip
         self.assertTrue(filecmp.cmp(large, self.scratch / "third", shallow=False))
+
+    def test_cached_bodies_reach_quick_and_slow_clients(self):
+        facts, body = self.facts(), random.Random(6).randbytes(LARGE)
+        s3 = boto3.client(
+            "s3",
+            endpoint_url=facts["AWS_ENDPOINT_URL"],
+            aws_access_key_id=facts["AWS_ACCESS_KEY_ID"],
+            aws_secret_access_key=facts["AWS_SECRET_ACCESS_KEY"],
+            region_name="us-east-1",
+            verify=str(self.authority),
+            config=botocore.config.Config(retries={"total_max_attempts": 1}),
+        )
+        s3.create_bucket(Bucket="cached")
+        for key, encryption in (("plain", {}), ("encrypted", {"ServerSideEncryption": "AES256"})):
+            s3.put_object(Bucket="cached", Key=key, Body=body, **encryption)
+            # The first read fills the page cache, and later ones are encrypted from there.
+            for start, pause in ((0, 0), (0, 0), (0, 0.3), (700_001, 0)):
+                stream = s3.get_object(Bucket="cached", Key=key, Range=f"bytes={start}-")["Body"]
+                time.sleep(pause)
+                self.assertTrue(stream.read() == body[start:], (key, start, pause))
 
     def test_urls_say_how_they_are_reached(self):
         facts = self.facts()

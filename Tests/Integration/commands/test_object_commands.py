@@ -408,6 +408,10 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         again = self.json("bucket", "rewind", self.name, "--to", before)["copied"]
         self.assertEqual(again, [])
 
+    def test_stat_says_that_an_object_needs_its_customer_key(self):
+        self.bucket.put_object(Key="secret", Body=b"x", **customer())
+        self.assertIn(b"Server Side Encryption", self.command("stat", f"{self.url}/secret", status=1).stderr)
+
     def test_a_rewind_names_what_it_cannot_restore_and_does_the_rest(self):
         self.command("bucket", "set", self.name, "--versioning", "on")
         swift, base = self.store.client(), f"/{self.name}"

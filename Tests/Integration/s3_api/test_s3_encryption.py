@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import pathlib
+import time
 
 import requests
 
@@ -60,6 +61,16 @@ class EncryptionTests(S3TestCase):
         self.assertFalse(self.on_disk(mark))
         self.put("plain", mark)
         self.assertTrue(self.on_disk(mark))
+
+    def test_cached_bodies_are_decrypted_for_quick_and_slow_clients(self):
+        body = os.urandom(3 * PART + 11)
+        self.put("o", body, ServerSideEncryption="AES256")
+        # The first read fills the page cache, and later ones decrypt from there.
+        for _ in range(2):
+            self.check("o", body)
+        stream = self.bucket.get_object(Key="o")["Body"]
+        time.sleep(0.3)
+        self.assertTrue(stream.read() == body)
 
     def test_with_keys_of_clients(self):
         keys = customer()

@@ -123,7 +123,7 @@ extension ReplicaDescription {
 
 /// Describes an SSE-C body that travels as it is stored, because neither site has its key.
 package struct Ciphertext: Equatable, Sendable {
-    /// The MD5 of the plaintext.
+    /// 16 bytes, which the receiver cannot compute.
     let etag: [UInt8]
     /// A stored `BodyLock`.
     let lock: [UInt8]
