@@ -336,12 +336,7 @@ package struct LifecycleRules: Sendable {
         rules.flatMap { $0.transitions + $0.noncurrentTransitions }.map(\.storageClass)
     }
 
-    /// Whether an upload goes that has begun then and never ended.
-    package func abortsUpload(of key: [UInt8], begun: Int64, now: Int64) -> Bool {
-        abortion(of: key, begun: begun).map { $0.date <= now } ?? false
-    }
-
-    /// When that will be, in seconds since 1970, and by which rule.
+    /// When an incomplete upload is aborted, in seconds since 1970, and by which rule.
     package func abortion(of key: [UInt8], begun: Int64) -> (date: Int64, rule: [UInt8])? {
         rules.compactMap { rule -> (date: Int64, rule: [UInt8])? in
             guard rule.isEnabled, let days = rule.uploads, key.starts(with: rule.filter.prefix) else { return nil }
@@ -349,6 +344,56 @@ package struct LifecycleRules: Sendable {
         }.min { $0.date < $1.date }
     }
 
+    // MARK: Where and when to look
+
+    /// What a rule acts on.
+    package enum Scope: Sendable {
+        case objects, versions, uploads
+    }
+
+    /// The prefixes of the keys that enabled rules may act on, in ascending order. None begins with another.
+    package func prefixes(of scope: Scope) -> [[UInt8]] {
+        let active = rules.filter { rule in
+            let (expires, removesMarks) =
+                switch rule.expiration {
+                case .days, .date: (true, true)
+                case .loneMark(let goes): (false, goes)
+                case nil: (false, false)
+                }
+            return switch scope {
+            case .objects: expires || !rule.transitions.isEmpty
+            case .versions:
+                removesMarks || rule.noncurrent != nil || !rule.transitions.isEmpty || !rule.noncurrentTransitions.isEmpty
+            case .uploads: rule.uploads != nil
+            }
+        }
+        var prefixes: [[UInt8]] = []
+        for prefix in active.filter(\.isEnabled).map(\.filter.prefix).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            if prefixes.last.map({ prefix.starts(with: $0) }) != true { prefixes.append(prefix) }
+        }
+        return prefixes
+    }
+
+    /// The first time after `now` at which an expiration or a transition of an item may fall due; `.max` if none will.
+    ///
+    /// - Parameter since: for a noncurrent version, when the next one came.
+    package func nextDate(for item: Item, since: Int64? = nil, after now: Int64) -> Int64 {
+        var next = Int64.max
+        func note(_ moment: Moment?) {
+            let date: Int64 =
+                switch moment {
+                case .days(let days): end(days, after: since ?? item.modified)
+                case .date(let date): date
+                case .loneMark, nil: .max
+                }
+            if date > now { next = min(next, date) }
+        }
+        for rule in rules where rule.isEnabled && rule.filter.match(item, nil) {
+            note(since == nil ? rule.expiration : rule.noncurrent.map { .days($0.days) })
+            for transition in since == nil ? rule.transitions : rule.noncurrentTransitions { note(transition.moment) }
+        }
+        return next
+    }
+
     package var hasNoncurrent: Bool { rules.contains { $0.isEnabled && $0.noncurrent != nil } }
-    package var hasUploads: Bool { rules.contains { $0.isEnabled && $0.uploads != nil } }
 }

@@ -36,9 +36,9 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> UploadSweeper {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) {
+        let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withNamesIn: UploadSweeper.names, orItem: UploadSweeper.item, limit: 256,
+                on: $0, from: $1, withNamesIn: UploadSweeper.names, orItem: UploadSweeper.item, limit: $2,
                 eventLoop: eventLoop)
         }
         return UploadSweeper(
@@ -50,9 +50,9 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> LifecycleWorker {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) {
+        let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: LifecycleWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
+                on: $0, from: $1, withItem: LifecycleWorker.item, byShard: true, limit: $2, eventLoop: eventLoop)
         }
         return LifecycleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -76,9 +76,9 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> InventoryWorker {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) {
+        let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: InventoryWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
+                on: $0, from: $1, withItem: InventoryWorker.item, byShard: true, limit: $2, eventLoop: eventLoop)
         }
         return InventoryWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -103,11 +103,12 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> RuleWorker {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) { device, first in
-            let pages = RuleWorker.items.map {
-                containers.containers(on: device, from: first, withItem: $0, limit: 64, eventLoop: eventLoop)
+        let source = TableSource(following: containers, rings, surroundings) { device, first, limit in
+            containers.tables(
+                .container, on: device, from: first, selectedAs: "rules", limit: limit, eventLoop: eventLoop
+            ) {
+                $0.metadata.contains { !$0.value.isEmpty && RuleWorker.items.contains($0.name) }
             }
-            return merged(pages, on: eventLoop)
         }
         return RuleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -169,6 +170,19 @@ extension StorageServices.Surroundings {
 }
 
 extension TableSource {
+    /// For a worker that lets containers rest.
+    fileprivate init(
+        following containers: ContainerServer, _ rings: CurrentRings, _ surroundings: StorageServices.Surroundings,
+        page:
+            @escaping @Sendable (UInt16, PathHash, _ limit: Int) -> EventLoopFuture<
+                (tables: [TableHead], next: PathHash?)
+            >
+    ) {
+        self.init(containers, rings, surroundings) { page($0, $1, 64) }
+        let changes = ContainerChangeFeed(containers)
+        feed = Feed(changes: { changes.next(on: $0) }, first: { page($0, $1, 1) })
+    }
+
     fileprivate init(
         _ containers: ContainerServer, _ rings: CurrentRings, _ surroundings: StorageServices.Surroundings,
         page: @escaping Page

@@ -119,8 +119,8 @@ import Testing
         }
         #expect(goes(0, newer: 2) && !goes(0, newer: 1) && !goes(1, newer: 2) && !goes(0, newer: 2, "b"))
         #expect(rules.removesMark(item("a"), now: 0) && !rules.removesMark(item("b"), now: .max))
-        #expect(rules.abortsUpload(of: Array("ab".utf8), begun: 0, now: Self.day))
-        #expect(!rules.abortsUpload(of: Array("ab".utf8), begun: 1, now: Self.day))
+        #expect(rules.abortion(of: Array("ab".utf8), begun: 0)?.date == Self.day)
+        #expect(rules.abortion(of: Array("ab".utf8), begun: 1)?.date == 2 * Self.day)
         #expect(rules.expiration(of: item("a"), tags: nil) == nil)
     }
 

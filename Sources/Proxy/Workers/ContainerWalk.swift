@@ -6,7 +6,7 @@ import StorageWire
 /// Takes a worker to each container that has work for it, in repeated passes.
 ///
 /// Every node looks for such containers on its own devices. The first primary of a container, or of a shard, that
-/// responds does the work.
+/// responds does the work. If the source has a feed, a visit can let its container `rest` until it changes or is due.
 final class ContainerWalk: @unchecked Sendable {
     // Unchecked: everything happens on `eventLoop`.
 
@@ -25,6 +25,15 @@ final class ContainerWalk: @unchecked Sendable {
     /// The last lasting problem of this pass, and whether the pass before had one.
     private var problem: String?
     private var hadProblem = false
+    private var schedules: [UInt16: WalkSchedule] = [:]
+    /// The ring that the schedules go by.
+    private var ring: Ring?
+    /// Until when the containers that are being visited may rest. A failure sets 0.
+    private var rests: [PathHash: Int64?] = [:]
+    /// One table of each first primary whose containers rest here because it responds.
+    private var holders: [UInt16: TableTarget] = [:]
+    /// First primaries that have not responded in this pass.
+    private var silent: Set<UInt16> = []
 
     /// - Parameters:
     ///   - width: containers that are visited at once.
@@ -62,7 +71,9 @@ final class ContainerWalk: @unchecked Sendable {
                 control.beginPass(total: nil)
                 defer { control.endPass() }
                 guard isWanted() else { return }
-                for device in source.devices().sorted() { await visitContainers(on: device, visit) }
+                let devices = source.devices().sorted()
+                await checkSchedules(of: devices)
+                for device in devices { await visitContainers(on: device, visit) }
                 reportProblem()
                 control.note(activity: "")
             }
@@ -74,8 +85,21 @@ final class ContainerWalk: @unchecked Sendable {
 
     func use(_ subjects: PolicySubjects?) { eventLoop.execute { [self] in loop.policySubjects = subjects } }
 
-    /// Runs a pass now, or once more after the current one.
+    /// Runs a pass now, or once more after the current one. It visits only what has changed or is due.
     func run() -> EventLoopFuture<Void> { passes.run() }
+
+    /// Makes the next pass visit all containers, because something that visits depend on has changed.
+    func wakeAll() {
+        for device in Array(schedules.keys) { schedules[device]?.reset() }
+    }
+
+    /// During a visit: the next one can wait until the container's head or rows change, or until a time in seconds since
+    /// 1970. It does not wait if a failure or a denial is noted for the container, or for a shard, whose settings are on
+    /// other devices.
+    func rest(_ container: TableTarget, until time: Int64 = .max) {
+        guard container.share == nil, let known = rests[container.hash] else { return }
+        rests[container.hash] = min(known ?? time, time)
+    }
 
     func stop() {
         control.stop()
@@ -85,35 +109,104 @@ final class ContainerWalk: @unchecked Sendable {
     /// Switches to the node's current rings.
     func refreshCluster() { loop.cluster = source.cluster() }
 
-    private func visitContainers(on device: UInt16, _ visit: @escaping Visit) async {
-        var next: PathHash? = HashRange.all.first
-        while let first = next, !isStopped {
-            do {
-                let page = try await loop.value(of: source.page(device, first))
-                await loop.runSteps(page.tables.count, width: width, pacedBy: ignoresPause ? nil : control) {
-                    [self] index in await visitIfResponsible(page.tables[index], on: device, visit)
-                }
-                next = page.next
-            } catch {
-                return control.note(error: "the containers on device \(device) can't be read: \(error)")
-            }
+    /// Wakes all containers if an operator waits, or if another device may be responsible for some.
+    private func checkSchedules(of devices: [UInt16]) async {
+        guard source.feed != nil else { return }
+        refreshCluster()
+        let present = Set(devices)
+        schedules = schedules.filter { present.contains($0.key) }
+        silent = []
+        if ring !== loop.cluster.containers || control.isAwaited {
+            ring = loop.cluster.containers
+            holders = [:]
+            return wakeAll()
+        }
+        let known = holders.sorted { $0.key < $1.key }
+        await loop.runSteps(known.count, width: Self.probeWidth) { [self] index in
+            guard await !loop.replicas.isHeld(known[index].value, before: 1) else { return }
+            holders[known[index].key] = nil
+            wakeAll()
         }
     }
 
-    private func visitIfResponsible(_ head: TableHead, on device: UInt16, _ visit: Visit) async {
-        refreshCluster()
+    private static let probeWidth = 16
+
+    private func visitContainers(on device: UInt16, _ visit: @escaping Visit) async {
+        let now = max(loop.timestamps.trustedSeconds, Timestamp(ticks: loop.timestamps.wallTicks()).seconds)
+        do {
+            if let feed = source.feed,
+                let wanted = schedules[device, default: WalkSchedule()].beginPass(changes: feed.changes(device), now: now)
+            {
+                return try await visitSome(wanted[...], on: device, feed, visit)
+            }
+            var next: PathHash? = HashRange.all.first
+            while let first = next, !isStopped {
+                let page = try await loop.value(of: source.page(device, first))
+                await visitEach(page.tables, on: device, visit)
+                next = page.next
+            }
+        } catch {
+            schedules[device]?.reset()
+            control.note(error: "the containers on device \(device) can't be read: \(error)")
+        }
+    }
+
+    /// Visits those of some sorted tables that the source selects.
+    private func visitSome(
+        _ tables: ArraySlice<PathHash>, on device: UInt16, _ feed: TableSource.Feed, _ visit: @escaping Visit
+    ) async throws {
+        var wanted = tables
+        var found: [TableHead] = []
+        while let first = wanted.first, !isStopped {
+            let page = try await loop.value(of: feed.first(device, first))
+            // The source selects nothing else before its next page.
+            let passed = wanted.prefix { table in table == first || page.next.map { table < $0 } ?? true }
+            found += page.tables.filter { passed.contains(targets(of: $0).table.hash) }
+            wanted = wanted.dropFirst(passed.count)
+            guard wanted.isEmpty || found.count >= Self.batchSize else { continue }
+            await visitEach(found, on: device, visit)
+            found = []
+        }
+    }
+
+    private static let batchSize = 64
+
+    private func visitEach(_ heads: [TableHead], on device: UInt16, _ visit: @escaping Visit) async {
+        await loop.runSteps(heads.count, width: width, pacedBy: ignoresPause ? nil : control) { [self] index in
+            refreshCluster()
+            let (container, table) = targets(of: heads[index])
+            guard !isStopped, let place = table.primaries.firstIndex(of: device) else { return }
+            rests[table.hash] = .some(nil)
+            await visitIfResponsible(container, table, place: place, visit)
+            let time = rests.removeValue(forKey: table.hash).flatMap { $0 }
+            schedules[device]?.set(table.hash, dueAt: time ?? 0)
+        }
+    }
+
+    /// The container that a head belongs to, and the table that has it.
+    private func targets(of head: TableHead) -> (container: TableTarget, table: TableTarget) {
         var container =
             head.container.isEmpty
             ? TableTarget(cluster: loop.cluster, account: head.account)
             : TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
         let table = head.sharding.map { container.table($0.table, in: loop.cluster) } ?? container
         if let shard = head.sharding, shard.isShard { container.share = (shard.table, table.hash, shard.range) }
-        guard !isStopped, let place = table.primaries.firstIndex(of: device),
-            await !loop.replicas.isHeld(table, before: place)
-        else { return }
+        return (container, table)
+    }
+
+    private func visitIfResponsible(_ container: TableTarget, _ table: TableTarget, place: Int, _ visit: Visit) async {
+        if source.feed != nil, place > 0, let first = table.primaries.first, !silent.contains(first) {
+            if await loop.replicas.isHeld(table, before: 1) {
+                holders[first] = table
+                rests[table.hash] = Int64.max
+                return
+            }
+            silent.insert(first)
+        }
+        guard await !loop.replicas.isHeld(table, before: place) else { return }
         do throws(OperationError) {
             let state = try await loop.replicas.read(container)
-            if state.isLive || visitsDeleted { try await visit(container, state) }
+            if state.isLive || visitsDeleted { try await visit(container, state) } else { rest(container) }
         } catch {
             note(error, container)
         }
@@ -132,14 +225,19 @@ final class ContainerWalk: @unchecked Sendable {
 
     func note(_ error: OperationError, _ container: TableTarget) {
         control.note(error: "\(container.path): \(error.summary)")
+        rest(container, until: 0)
     }
 
     func note(_ failure: StorageFailure, _ container: TableTarget) { note(OperationError(failure), container) }
 
     /// Notes that a policy has stopped a bucket's rule.
-    func note(_ denial: RuleDenial, _ bucket: TableTarget) { note(lasting: "\(denial.text) (\(bucket.path))") }
+    func note(_ denial: RuleDenial, _ bucket: TableTarget) {
+        note(lasting: "\(denial.text) (\(bucket.path))")
+        rest(bucket, until: 0)
+    }
 
-    /// Notes a problem that needs an operator. It stays the worker's last error until a pass meets none.
+    /// Notes a problem that needs an operator. It stays the worker's last error until a pass meets none, so its
+    /// container must not rest.
     func note(lasting problem: String) { self.problem = problem }
 
     private func reportProblem() {

@@ -7,6 +7,21 @@ package struct TableSource: Sendable {
     /// A page of them on a device, from a hash on, and where the next page begins.
     package typealias Page = @Sendable (UInt16, PathHash) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)>
 
+    /// Lets a walk leave out the containers that have not changed.
+    package struct Feed: Sendable {
+        /// The tables of a device that have changed since the last call; `nil` if any may have.
+        let changes: @Sendable (UInt16) -> [PathHash]?
+        /// As `TableSource.page`, with at most one table.
+        let first: Page
+
+        package init(changes: @escaping @Sendable (UInt16) -> [PathHash]?, first: @escaping Page) {
+            self.changes = changes
+            self.first = first
+        }
+    }
+
+    /// Without one, each pass visits all.
+    package var feed: Feed?
     let devices: @Sendable () -> [UInt16]
     let page: Page
     let cluster: @Sendable () -> Cluster

@@ -81,11 +81,18 @@ package final class InventoryWorker: @unchecked Sendable {
         let all = head.inventories
         // The days of inventories that are no longer configured are forgotten.
         var days = head.inventoryDays.filter { fingerprint, _ in all.contains { $0.fingerprint == fingerprint } }
-        let due = all.filter { inventory in
-            let fingerprint = inventory.fingerprint
-            let retryTime = failures[Failure(bucket: bucket.shareHash, fingerprint: fingerprint)] ?? .distantPast
-            return inventory.isEnabled && retryTime < walk.eventLoop.now
-                && (days[fingerprint].map { !(0..<inventory.interval).contains(today - $0) } ?? true)
+        let enabled = all.filter(\.isEnabled)
+        /// In seconds since 1970.
+        func dueTime(_ inventory: InventoryConfiguration) -> Int64 {
+            guard let day = days[inventory.fingerprint], (0..<inventory.interval).contains(today - day) else {
+                return 0
+            }
+            return (day + inventory.interval) * 86_400
+        }
+        walk.rest(bucket, until: enabled.map(dueTime).min() ?? .max)
+        let due = enabled.filter { inventory in
+            let retryTime = failures[Failure(bucket: bucket.shareHash, fingerprint: inventory.fingerprint)]
+            return dueTime(inventory) == 0 && retryTime ?? .distantPast < walk.eventLoop.now
         }
         for inventory in due where !walk.isStopped {
             let (id, fingerprint) = (String(decoding: inventory.id, as: UTF8.self), inventory.fingerprint)

@@ -4,11 +4,16 @@ import StorageWire
 /// The rules for current objects.
 extension LifecycleRun {
     func applyToObjects() async {
-        await forEachPage(of: ListTable(table: bucket.address(0), limit: Self.pageSize).withoutVersions) { page in
-            let expired = page.rows.filter { hasExpired(LifecycleRules.Item($0), tags: nil) }
+        let query = ListTable(table: bucket.address(0), limit: Self.pageSize).withoutVersions
+        await forEachPage(of: query, prefixes: rules.prefixes(of: .objects)) { page in
+            let expired = page.rows.filter { row in
+                let item = LifecycleRules.Item(row)
+                noteDue(at: rules.nextDate(for: item, after: now))
+                return hasExpired(item, tags: nil)
+            }
             let transitions = page.rows.compactMap(transition)
-            await forEach(expired.map(\.name), expire)
-            await forEach(transitions, move)
+            await change(expired, width: Versioning(facts.head).isArchive ? Self.narrow : Self.wide, expire)
+            await change(transitions, move)
         }
     }
 
@@ -33,14 +38,16 @@ extension LifecycleRun {
         return destination(of: transition.storageClass(nil), from: type.policy) == nil ? nil : transition
     }
 
-    private func expire(_ key: [UInt8]) async throws(OperationError) {
-        guard let plan = plan(for: key), let object = try await loop.records.find(plan.key),
-            plan.versioning == .kept || !object.head.isLocked(by: loop.timestamps), let tags = await tags(of: object)
+    private func expire(_ row: TableRow) async throws(OperationError) {
+        let key = row.name
+        guard let plan = plan(for: key), try await !expireAsListed(row, plan),
+            let object = try await loop.records.find(plan.key),
+            plan.versioning == .kept || !object.head.isLocked(by: loop.timestamps),
+            let tags = try await tags(of: object)
         else { return }
         let changed = object.reply.timestamp
-        let item = LifecycleRules.Item(
-            key: key, size: object.type.size(of: object.head.size), modified: object.head.modified(changed).seconds)
-        guard hasExpired(item, tags: tags), try await confirm(("DeleteObject", key, tags)) else { return }
+        guard hasExpired(LifecycleRules.Item(key, object), tags: tags), try await confirm(("DeleteObject", key, tags))
+        else { return }
         do {
             try await delete(plan.forDeletion.replacingNullVersion, ifChanged: changed)
             countChange()
@@ -51,10 +58,35 @@ extension LifecycleRun {
         }
     }
 
-    /// A key's tags are those of its current version. Returns `nil` if they cannot be read.
-    private func tags(of object: ObjectRecord) async -> TagSet? {
-        guard let current = object.head.currentVersion else { return object.head.tagSet }
-        return try? await loop.records.find(object.target.version(current))?.head.tagSet
+    /// Deletes a plain object that is still as it was listed, and needs no read but that of its reservation. Returns
+    /// whether nothing is left to do.
+    private func expireAsListed(_ row: TableRow, _ plan: WritePlan) async throws(OperationError) -> Bool {
+        // Where a rule needs tags, many objects may stay, and a read is cheaper than a reservation.
+        guard plan.versioning == .off, !facts.hasVersions, !plan.key.isEventual, denial == nil,
+            hasExpired(LifecycleRules.Item(row), tags: ObjectHead.noTags)
+        else { return false }
+        guard try await confirm() else { return true }
+        do {
+            let deletion = try await ObjectDeletion(loop, plan.forDeletion.replacingNullVersion).runReserved {
+                [self] object in
+                guard object.reply.timestamp == row.timestamp, object.head.currentVersion == nil,
+                    let tags = object.head.tagSet
+                else { return false }
+                return hasExpired(LifecycleRules.Item(row.name, object), tags: tags)
+                    && allows(("DeleteObject", row.name, tags))
+            }
+            if case .removed = deletion { countChange() }
+            return true
+        } catch {
+            guard error.isFailedCondition else { throw error }
+            return false
+        }
+    }
+
+    /// A key's tags are those of its current version. Returns `nil` if that has been deleted.
+    private func tags(of object: ObjectRecord) async throws(OperationError) -> TagSet? {
+        guard let current = object.head.currentVersion else { return try object.head.readTags() }
+        return try await loop.records.find(object.target.version(current))?.head.readTags()
     }
 
     /// Deletes only the object that was last changed at that time.
@@ -71,7 +103,22 @@ extension LifecycleRun {
     }
 }
 
+extension ObjectHead {
+    fileprivate static let noTags = try? TagSet(query: [])
+
+    func readTags() throws(OperationError) -> TagSet {
+        guard let tagSet else { throw OperationError(StorageFailure(.corrupt, "an object's tags cannot be read")) }
+        return tagSet
+    }
+}
+
 extension LifecycleRules.Item {
+    fileprivate init(_ key: [UInt8], _ object: ObjectRecord) {
+        self.init(
+            key: key, size: object.type.size(of: object.head.size),
+            modified: object.head.modified(object.reply.timestamp).seconds)
+    }
+
     init(_ row: TableRow) {
         let type = row.storedType
         self.init(

@@ -7,18 +7,25 @@ extension LifecycleRun {
     private static let maxMoveSeconds: Int64 = 86_400
 
     func applyToUploads() async {
-        guard rules.hasUploads || !rules.storageClasses.isEmpty else { return }
-        let query = ListTable(table: bucket.address(0), limit: Self.pageSize, prefix: UploadName.uploads)
-        await forEachPage(of: query) { page in
-            let incomplete = page.rows.compactMap { row -> (key: [UInt8], id: [UInt8])? in
-                guard row.storedType?.isMove != true, let upload = UploadName.decode(row.name) else { return nil }
-                return rules.abortsUpload(of: upload.key, begun: row.timestamp.seconds, now: now) ? upload : nil
+        let prefixes = rules.storageClasses.isEmpty ? rules.prefixes(of: .uploads) : [[]]
+        let query = ListTable(table: bucket.address(0), limit: Self.pageSize)
+        await forEachPage(of: query, under: UploadName.uploads, prefixes: prefixes) { page in
+            var incomplete: [(key: [UInt8], id: [UInt8])] = []
+            var interrupted: [TableRow] = []
+            for row in page.rows {
+                if row.storedType?.isMove == true {
+                    let date = row.timestamp.seconds + Self.maxMoveSeconds
+                    noteDue(at: date)
+                    if date < now { interrupted.append(row) }
+                } else if let upload = UploadName.decode(row.name),
+                    let date = rules.abortion(of: upload.key, begun: row.timestamp.seconds)?.date
+                {
+                    noteDue(at: date)
+                    if date <= now { incomplete.append(upload) }
+                }
             }
-            let interrupted = page.rows.filter {
-                $0.storedType?.isMove == true && $0.timestamp.seconds + Self.maxMoveSeconds < now
-            }
-            await forEach(incomplete, abort)
-            await forEach(interrupted, abandonMove)
+            await change(incomplete, abort)
+            await change(interrupted, abandonMove)
         }
     }
 

@@ -41,9 +41,13 @@ extension LifecycleRun {
         guard facts.hasVersions else { return }
         let query = ListTable(
             table: bucket.address(0), limit: Self.pageSize, marker: UploadName.end, endMarker: VersionName.end)
-        // The last key of a page may go on in the next one.
+        for prefix in rules.prefixes(of: .versions) { await applyToVersions(in: query, prefix: prefix) }
+    }
+
+    private func applyToVersions(in query: ListTable, prefix: [UInt8]) async {
+        // The last key of a page may go on in the next one. If that fails, its history is incomplete and is dropped.
         var last = History(key: [])
-        await forEachPage(of: query) { page in
+        await forEachPage(of: query, under: [0], prefixes: [prefix]) { page in
             var complete: [History] = []
             for row in page.rows {
                 guard let (key, id) = VersionName.decode(row.name), !row.isPending else { continue }
@@ -55,8 +59,19 @@ extension LifecycleRun {
             }
             if page.next == nil { complete.append(last.sorted) }
             let histories = await addingNullVersions(to: complete)
-            await forEach(histories.flatMap(expirations), expire)
-            await forEach(histories.flatMap(transitions), move)
+            for history in histories { noteDates(of: history) }
+            let expired = histories.flatMap(expirations)
+            // The deletions of one key take turns.
+            let width = min(Self.wide, max(Self.narrow, Set(expired.map(\.key)).count))
+            await change(expired, width: width, expire)
+            await change(histories.flatMap(transitions), move)
+        }
+    }
+
+    private func noteDates(of history: History) {
+        for index in history.versions.indices {
+            let since = index == 0 ? nil : history.versions[index - 1].order.seconds
+            noteDue(at: rules.nextDate(for: history.item(index), since: since, after: now))
         }
     }
 
@@ -71,7 +86,7 @@ extension LifecycleRun {
     private func addingNullVersions(to listed: [History]) async -> [History] {
         guard Versioning(facts.head) != .kept else { return listed }
         var histories = listed
-        await forEach(Array(listed.indices)) { [self] index in
+        await forEach(Array(listed.indices), width: Self.wide) { [self] index in
             guard let newest = listed[index].versions.first, let plan = plan(for: listed[index].key),
                 let object = try await loop.records.find(plan.key), let id = object.nullID,
                 object.reply.dataTimestamp > newest.id.timestamp
@@ -116,9 +131,10 @@ extension LifecycleRun {
     private func expire(_ expiration: Expiration) async throws(OperationError) {
         let (key, id) = (expiration.key, expiration.id)
         guard let plan = plan(for: key) else { return }
-        let replaced = await arrival(of: expiration.successor, at: plan.key)
-        guard let version = try? await loop.records.find(plan.key.version(id)), let tags = version.head.tagSet,
-            expiration.isDue(tags, replaced), await !ReplicationLink.isAwaited(loop, facts, key, id, version.head),
+        let replaced = try await arrival(of: expiration.successor, at: plan.key)
+        guard let version = try await loop.records.find(plan.key.version(id)) else { return }
+        let tags = try version.head.readTags()
+        guard expiration.isDue(tags, replaced), await !ReplicationLink.isAwaited(loop, facts, key, id, version.head),
             try await confirm(("DeleteObjectVersion", key, tags))
         else { return }
         let isUnchanged: DeleteCheck = { $0.reply.timestamp == version.reply.timestamp }
@@ -128,11 +144,11 @@ extension LifecycleRun {
 
     /// When a version replaced its predecessor here. One that was replicated or imported has an id from before its
     /// arrival, which must not shorten the days of what it replaces.
-    private func arrival(of version: ListedVersion?, at key: ObjectTarget) async -> Timestamp {
+    private func arrival(of version: ListedVersion?, at key: ObjectTarget) async throws(OperationError) -> Timestamp {
         guard let version else { return .never }
         let id = version.id
         guard version.changed.seconds > id.timestamp.seconds else { return version.order }
-        guard let record = try? await loop.records.find(key.version(id)) else {
+        guard let record = try await loop.records.find(key.version(id)) else {
             return max(version.changed, version.order)
         }
         return max(id.isNull && !record.head.isReplica ? id.timestamp : record.reply.dataTimestamp, version.order)

@@ -21,15 +21,23 @@ final class LifecycleRun {
     private(set) var denial: RuleDenial?
     /// The storage class of a transition that is due, if no storage policy has that name.
     private(set) var unknownClass: [UInt8]?
+    /// The earliest time at which a listed row may need work, in seconds since 1970.
+    private(set) var nextDate = Int64.max
+    private(set) var listedRows = 0
 
     private let walk: ContainerWalk
+    private let settings: SharedTableRead
+    /// As the last confirmation has read it.
+    private var confirmedHead: TableHead
     private let control: WorkerControl
     private var needsRetry = false
     /// Set when the bucket's settings have changed.
     private var isCancelled = false
 
     static let pageSize = 1_000
-    private static let width = 8
+    /// Changes at once: of those that copy or delete many bytes, or have a pace; and of deletions of different keys.
+    static let narrow = 8
+    static let wide = 64
 
     init(
         _ walk: ContainerWalk, _ control: WorkerControl, _ bucket: TableTarget, _ head: TableHead,
@@ -41,6 +49,8 @@ final class LifecycleRun {
         self.rules = rules
         self.now = now
         facts = ContainerFacts(of: bucket.hash, head: head)
+        settings = SharedTableRead(walk.loop, bucket)
+        confirmedHead = head
     }
 
     var loop: ProxyLoop { walk.loop }
@@ -53,13 +63,31 @@ final class LifecycleRun {
 
     func retryInNextPass() { needsRetry = true }
 
+    func noteDue(at date: Int64) { nextDate = min(nextDate, date) }
+
     // MARK: Going through the listing
 
-    /// Lists the rows of its shard, until they end, a page fails or the run is cancelled.
-    func forEachPage(of first: ListTable, _ work: (TablePage) async -> Void) async {
+    /// Lists the rows of its shard that have one of some prefixes, after `stem`.
+    func forEachPage(
+        of query: ListTable, under stem: [UInt8] = [], prefixes: [[UInt8]], _ work: (TablePage) async -> Void
+    ) async {
+        let range = range
+        for prefix in prefixes.map({ stem + $0 }) {
+            let isBefore = prefix.lexicographicallyPrecedes(range.after.prefix(prefix.count))
+            let isAfter = !range.through.isEmpty && range.through.lexicographicallyPrecedes(prefix)
+            guard !isBefore, !isAfter else { continue }
+            var narrowed = query
+            narrowed.prefix = prefix
+            await forEachPage(of: narrowed, work)
+        }
+    }
+
+    /// Ends when the rows do, a page fails or the run is cancelled.
+    private func forEachPage(of first: ListTable, _ work: (TablePage) async -> Void) async {
         var query = first
         while !isCancelled {
             guard let page = await walk.list(bucket, query.within(range)) else { return retryInNextPass() }
+            listedRows += page.rows.count
             await work(page)
             guard let next = page.next else { return }
             query.marker = next
@@ -67,9 +95,19 @@ final class LifecycleRun {
         }
     }
 
-    /// Works on a few items at a time, at the worker's pace. A failure is noted, and does not stop the others.
-    func forEach<Item>(_ items: [Item], _ work: @escaping (Item) async throws -> Void) async {
-        await loop.runSteps(items.count, width: Self.width, pacedBy: control) { [self] index in
+    /// Makes the changes that the listing suggests. Whatever is not changed after all is looked at the next day.
+    func change<Item>(
+        _ items: [Item], width: Int = LifecycleRun.narrow, _ work: @escaping (Item) async throws -> Void
+    ) async {
+        if !items.isEmpty { noteDue(at: now) }
+        await forEach(items, width: width, work)
+    }
+
+    /// Works on some items at a time, at the worker's pace. A failure is noted, and does not stop the others.
+    func forEach<Item>(_ items: [Item], width: Int, _ work: @escaping (Item) async throws -> Void) async {
+        // A change is counted when it ends, so many at once would overshoot a pace.
+        await loop.runSteps(items.count, width: control.settings.pace > 0 ? Self.narrow : width, pacedBy: control) {
+            [self] index in
             do { try await work(items[index]) } catch { note(OperationError(wrapping: error)) }
         }
     }
@@ -82,7 +120,9 @@ final class LifecycleRun {
     }
 
     /// All versions of an object belong to the shard that has the first one.
-    private var range: KeyRange {
+    private var range: KeyRange { Self.range(of: bucket) }
+
+    static func range(of bucket: TableTarget) -> KeyRange {
         func aligned(_ bound: [UInt8]) -> [UInt8] {
             guard bound.first == 0, let end = bound.dropFirst().firstIndex(of: 0), end > 1 else { return bound }
             return Array(bound[...end]) + [255]
@@ -92,19 +132,24 @@ final class LifecycleRun {
 
     // MARK: Before a change
 
-    /// Whether a change may be made now. A run can last for hours, so each change reads the bucket's settings again.
+    /// Whether a change may be made now. A run can last for hours, so each change waits for a new read of the bucket's
+    /// settings.
     func confirm(_ request: Request? = nil) async throws(OperationError) -> Bool {
         guard !isCancelled else { return false }
-        let state = try await loop.replicas.read(bucket)
+        let state = try await settings.read()
         guard state.isLive, let current = state.head, hasSameSettings(current) else {
             isCancelled = true
             return false
         }
+        confirmedHead = current
         guard let request, let denial = denial(of: request, in: current) else { return true }
         self.denial = denial
         retryInNextPass()
         return false
     }
+
+    /// Whether the settings that were confirmed last allow a request.
+    func allows(_ request: Request) -> Bool { denial(of: request, in: confirmedHead) == nil }
 
     /// Whether it is the same bucket, with the same settings that decide what may be removed.
     private func hasSameSettings(_ current: TableHead) -> Bool {
@@ -142,6 +187,7 @@ final class LifecycleRun {
         guard let storageClass, allowsMoves else { return nil }
         guard let wanted = loop.cluster.policy(ofClass: storageClass) else {
             unknownClass = storageClass
+            noteDue(at: now)
             return nil
         }
         return wanted.index == policy ?? facts.head.policy ? nil : wanted.index
@@ -152,8 +198,8 @@ final class LifecycleRun {
         guard let plan = plan(for: transition.key) else { return }
         guard !transition.isPointer else { return try await ObjectMove.updatePointer(loop, plan.key) }
         guard let object = try await loop.records.find(transition.version.map(plan.key.version) ?? plan.key),
-            object.head.isMovable, let tags = object.head.tagSet,
-            let policy = destination(of: transition.storageClass(tags), from: object.type.policy),
+            object.head.isMovable,
+            let policy = destination(of: transition.storageClass(try object.head.readTags()), from: object.type.policy),
             try await confirm(), try await ObjectMove(loop, plan, object, to: policy).run()
         else { return }
         countChange()

@@ -8,8 +8,8 @@ package import StorageWire
 /// Applies the lifecycle rules of buckets: expires objects, noncurrent versions and lone delete markers, aborts
 /// incomplete multipart uploads, and moves objects to other storage classes.
 ///
-/// A bucket gets a `LifecycleRun` once a day, when its rules have changed, and on request. Each shard is done by a node
-/// that has it.
+/// A bucket gets a `LifecycleRun` when its rules have changed, and on request. Otherwise it gets at most one a day, if
+/// its rows have changed or one is due. Each shard is done by a node that has it.
 package final class LifecycleWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
@@ -20,12 +20,35 @@ package final class LifecycleWorker: @unchecked Sendable {
     package let control = WorkerControl(name: "lifecycle", unit: .objects)
     private let walk: ContainerWalk
     private let storedDocuments: StoredDocumentReports?
-    /// The day since 1970 of a bucket's last complete run, and the rules that it applied.
-    private var done: [PathHash: (day: Int64, rules: [UInt8])] = [:]
+    private var done: [PathHash: CompleteRun] = [:]
+    /// In seconds, when the last pass began.
+    private var dayLength = LifecycleRules.day
     /// Buckets in which a policy has stopped a rule, and when they are due again with the same rules.
     private var denied: [PathHash: (denial: RuleDenial, rules: [UInt8], until: NIODeadline)] = [:]
 
-    /// Such a bucket rests this many times as long as its run has taken.
+    /// Large buckets whose last run has failed in part, and the passes that they leave out with the same rules.
+    private var delayed: [PathHash: (rules: [UInt8], passes: Int)] = [:]
+
+    /// What a bucket's last complete run has gone by, and found.
+    private struct CompleteRun {
+        /// Since 1970.
+        let day: Int64
+        let rules: [UInt8]
+        /// `nil` if the replicas disagreed.
+        let contents: UInt64?
+        /// In seconds since 1970.
+        let nextDate: Int64
+        /// The last day that is known to need no further run.
+        var checkedDay: Int64
+    }
+
+    /// Buckets or shards at once.
+    private static let width = 4
+    /// An unchanged bucket is read after so many days too, because `contents` is no digest of every row.
+    private static let maxIdleDays: Int64 = 30
+    /// A run that has to be repeated waits one pass for so many rows that it has listed.
+    private static let rowsPerDelay = 10_000
+    /// A denied bucket rests this many times as long as its run has taken.
     private static let restFactor: Int64 = 99
     private static let maxRemembered = 100_000
 
@@ -39,12 +62,12 @@ package final class LifecycleWorker: @unchecked Sendable {
     ) {
         storedDocuments = logger.map { StoredDocumentReports(logger: $0) }
         walk = ContainerWalk(
-            control, eventLoop: eventLoop, workers: workers, interval: interval, timestamps: timestamps,
-            source: source)
+            control, width: Self.width, eventLoop: eventLoop, workers: workers, interval: interval,
+            timestamps: timestamps, source: source)
     }
 
     package func start() {
-        walk.eventLoop.execute { [self] in walk.start(visit) }
+        walk.eventLoop.execute { [self] in walk.start(if: beginPass, visit) }
     }
 
     package func stop() {
@@ -60,16 +83,36 @@ package final class LifecycleWorker: @unchecked Sendable {
     /// Runs a pass now, or once more after the current one.
     package func runPass() -> EventLoopFuture<Void> { walk.run() }
 
-    private func visit(_ bucket: TableTarget, _ state: TableState) async {
+    private func beginPass() -> Bool {
+        let current = walk.loop.settings?.lifecycleDay ?? LifecycleRules.day
+        if current != dayLength {
+            dayLength = current
+            done = [:]
+            walk.wakeAll()
+        }
+        return true
+    }
+
+    private func visit(_ bucket: TableTarget, _ state: TableState) async throws(OperationError) {
         let now = walk.loop.timestamps.trustedSeconds
-        let dayLength = walk.loop.settings?.lifecycleDay ?? LifecycleRules.day
         let today = now / dayLength
-        guard let head = state.head, let text = head.storedItem(Self.item) else { return }
-        if let last = done[bucket.shareHash], last.day == today, last.rules == text, !control.isAwaited { return }
-        guard var rules = head.lifecycle else { return }
+        guard let head = state.head, let text = head.storedItem(Self.item) else { return walk.rest(bucket) }
+        let last = done[bucket.shareHash].flatMap { $0.rules == text && !control.isAwaited ? $0 : nil }
+        // A shard is visited in each pass, but its own table is read only once a day.
+        if bucket.share != nil, last?.checkedDay == today { return }
+        let contents = try await contents(of: bucket, state, head)
+        if let last, last.day <= today, now < dueTime(after: last, contents) {
+            if last.nextDate >= (today + 1) * dayLength { done[bucket.shareHash]?.checkedDay = today }
+            return walk.rest(bucket, until: dueTime(after: last, contents))
+        }
+        guard var rules = head.lifecycle else { return walk.rest(bucket) }
         let began = walk.eventLoop.now
         if let known = denied[bucket.shareHash], known.rules == text, began < known.until, !control.isAwaited {
             return walk.note(known.denial, bucket)
+        }
+        if let delay = delayed.removeValue(forKey: bucket.shareHash), delay.rules == text, !control.isAwaited {
+            if delay.passes > 1 { delayed[bucket.shareHash] = (text, delay.passes - 1) }
+            return
         }
         storedDocuments?.check(head)
         control.note(activity: "going through \(bucket.path)")
@@ -85,7 +128,41 @@ package final class LifecycleWorker: @unchecked Sendable {
         }
         remember(run.denial, in: bucket, rules: text, began: began)
         if done.count >= Self.maxRemembered { done.removeAll() }
-        if run.isComplete { done[bucket.shareHash] = (today, text) }
+        let nextDate = min(run.nextDate, (today + Self.maxIdleDays) * dayLength)
+        let result = CompleteRun(day: today, rules: text, contents: contents, nextDate: nextDate, checkedDay: today)
+        done[bucket.shareHash] = run.isComplete ? result : nil
+        if run.isComplete {
+            walk.rest(bucket, until: dueTime(after: result, contents))
+        } else if run.denial == nil, run.listedRows >= Self.rowsPerDelay, delayed.count < Self.maxRemembered {
+            delayed[bucket.shareHash] = (text, run.listedRows / Self.rowsPerDelay)
+        }
+    }
+
+    private func dueTime(after run: CompleteRun, _ contents: UInt64?) -> Int64 {
+        let nextDay = (run.day + 1) * dayLength
+        return contents != nil && contents == run.contents ? max(nextDay, run.nextDate) : nextDay
+    }
+
+    /// A number that changes with the rows that a run depends on, and with the bucket's versioning.
+    private func contents(of bucket: TableTarget, _ whole: TableState, _ head: TableHead) async throws(OperationError)
+        -> UInt64?
+    {
+        var state = whole
+        let versioning = head.value(of: "X-Versions-Enabled")
+        // A key's versions can reach into the next shard, and with suspended versioning its newest is in any.
+        let isSelfContained =
+            versioning == nil || Versioning(head) == .kept && LifecycleRun.range(of: bucket) == bucket.shareRange
+        if let share = bucket.share, isSelfContained {
+            let own = try await walk.loop.replicas.read(bucket.table(share.table, in: walk.loop.cluster))
+            // One stripe says nothing about the others.
+            if own.head?.sharding?.stripeCount == 1 { state = own }
+        }
+        guard state.areSumsAgreed || state.isSharded else { return nil }
+        var digest = Digest64()
+        digest.add(versioning ?? [])
+        for number in [head.created.rawValue, state.lastChange.rawValue] { digest.add(number) }
+        for number in [state.rows, state.bytes, state.count] { digest.add(UInt64(bitPattern: number)) }
+        return digest.value
     }
 
     private func remember(_ denial: RuleDenial?, in bucket: TableTarget, rules: [UInt8], began: NIODeadline) {

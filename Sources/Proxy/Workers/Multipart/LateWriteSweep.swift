@@ -16,11 +16,11 @@ struct LateWriteSweep {
 
     private var loop: ProxyLoop { walk.loop }
 
-    func run() async {
+    func run() async throws(OperationError) {
         let query = ListTable(table: bucket.address(0), limit: Self.maxRows)
         guard let rows = await walk.list(bucket, query)?.rows, !rows.isEmpty else { return }
         // The head is read after the listing, so that no row can be that of a bucket which was created again.
-        guard let head = try? await loop.replicas.read(bucket).head, head.isDeletionFinal else { return }
+        guard let head = try await loop.replicas.read(bucket).head, head.isDeletionFinal else { return }
         let facts = ContainerFacts(of: bucket.hash, head: head)
         await loop.runSteps(rows.count, width: Self.width) { index in
             do throws(OperationError) { try await delete(rows[index], facts) } catch { walk.note(error, bucket) }

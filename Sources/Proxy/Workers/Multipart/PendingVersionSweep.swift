@@ -28,7 +28,11 @@ final class PendingVersionSweep {
             await recheckUnprotected(in: bucket, head)
             await sweepIfDue(bucket, head, lastChange: state.lastChange)
         }
+        if let last = swept[bucket.shareHash], last.change != state.lastChange {
+            walk.rest(bucket, until: (last.day + 1) * 86_400)
+        }
         guard let name = unprotected[bucket.shareHash] else { return }
+        walk.rest(bucket, until: 0)
         walk.note(lasting: UploadSweeper.unprotectedPrefix + ObjectName(bucket.account, bucket.container, name).label)
     }
 

@@ -30,6 +30,8 @@ struct UnusedPartsSweep {
     }
 
     private static let pageSize = 1_000
+    /// Rows that are read at once where objects with markers are.
+    private static let lookupSize = 200
     private static let width = 8
 
     private var loop: ProxyLoop { walk.loop }
@@ -42,8 +44,8 @@ struct UnusedPartsSweep {
         while let page = await walk.list(bucket, query.within(bucket.shareRange)) {
             let now = loop.timestamps.trustedSeconds
             let markers = page.rows.compactMap(Marker.init)
-            guard let first = markers.first, let last = markers.last else { return isClean }
-            guard let unlisted = await findUnlisted(markers, from: first.key, through: last.key) else { return false }
+            guard let last = markers.last else { return isClean }
+            guard let unlisted = await findUnlisted(markers) else { return false }
             let garbage = await confirmUnused(unlisted.filter { $0.endOfGrace ?? now <= now }, now: now)
             for marker in garbage {
                 guard await deleteUpload(of: marker) else { return false }
@@ -67,16 +69,15 @@ struct UnusedPartsSweep {
     /// The order of the listings keeps a concurrent change from slipping between them: an upload is an object before it
     /// closes, and an object is a version before its key points elsewhere. Versions are listed in every bucket, because
     /// it may have begun to keep them since the sweep began.
-    private func findUnlisted(_ markers: [Marker], from first: [UInt8], through last: [UInt8]) async -> [Marker]? {
-        var open: Set<[UInt8]> = []
-        if markers.contains(where: { $0.endOfGrace != nil }) {
-            let uploads = query(after: UploadName.upload(first, []), before: UploadName.upload(last, [255]))
-            guard let ids = await uploadIDs(in: uploads, { UploadName.decode($0.name)?.id }) else { return nil }
-            open = ids
+    private func findUnlisted(_ markers: [Marker]) async -> [Marker]? {
+        let uploads = markers.filter { $0.endOfGrace != nil }.map {
+            KeyRange(after: UploadName.upload($0.key, []), through: UploadName.upload($0.key, [255]))
         }
-        let keys = query(after: first.predecessor, before: last + [0]).withoutVersions
-        let versions = query(after: VersionName.prefix(of: first), before: VersionName.prefix(of: last) + [255])
-        guard let ofKeys = await uploadIDs(in: keys, \.upload), let ofVersions = await uploadIDs(in: versions, \.upload)
+        let keys = markers.map { KeyRange(after: $0.key.predecessor, through: $0.key) }
+        let versions = markers.map { VersionName.prefix(of: $0.key) }.map { KeyRange(after: $0, through: $0 + [255]) }
+        guard let open = await uploadIDs(in: uploads, { UploadName.decode($0.name)?.id }),
+            let ofKeys = await uploadIDs(in: keys, hidesVersions: true, \.upload),
+            let ofVersions = await uploadIDs(in: versions, \.upload)
         else { return nil }
         return markers.filter { marker in
             let isUsed = ofKeys.contains(marker.id) || ofVersions.contains(marker.id)
@@ -84,19 +85,22 @@ struct UnusedPartsSweep {
         }
     }
 
-    private func query(after marker: [UInt8], before end: [UInt8]) -> ListTable {
-        ListTable(table: bucket.address(0), limit: ListTable.maximumLimit, marker: marker, endMarker: end)
-    }
-
-    private func uploadIDs(in range: ListTable, _ id: (TableRow) -> [UInt8]?) async -> Set<[UInt8]>? {
-        var query = range
+    /// Lists ascending ranges. After each page it skips the rows before the next range.
+    private func uploadIDs(in ranges: [KeyRange], hidesVersions: Bool = false, _ id: (TableRow) -> [UInt8]?) async
+        -> Set<[UInt8]>?
+    {
+        var query = ListTable(table: bucket.address(0), limit: Self.lookupSize, endMarker: ranges.last?.end ?? [])
+        var left = ranges[...]
         var ids: Set<[UInt8]> = []
-        while let rows = await walk.list(bucket, query)?.rows {
-            ids.formUnion(rows.compactMap(id))
-            guard rows.count == query.limit, let last = rows.last else { return ids }
-            query.marker = last.name
+        while let range = left.first {
+            if query.marker.lexicographicallyPrecedes(range.after) { query.marker = range.after }
+            guard let page = await walk.list(bucket, hidesVersions ? query.withoutVersions : query) else { return nil }
+            ids.formUnion(page.rows.compactMap(id))
+            guard let next = page.next else { break }
+            query.marker = next
+            left = left.drop { !next.lexicographicallyPrecedes($0.through) }
         }
-        return nil
+        return ids
     }
 
     /// The markers for which the objects confirm that they do not need the parts.

@@ -42,10 +42,11 @@ package final class UploadSweeper: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             let versions = PendingVersionSweep(walk)
-            walk.start { [self] bucket, state in
-                guard state.isLive else { return await LateWriteSweep(walk: walk, bucket: bucket).run() }
+            walk.start { [self] (bucket, state) async throws(OperationError) in
+                guard state.isLive else { return try await LateWriteSweep(walk: walk, bucket: bucket).run() }
                 await versions.visit(bucket, state)
                 await sweepPartsIfDue(bucket, state)
+                walk.rest(bucket, until: swept[bucket.shareHash]?.change == state.lastChange ? .max : 0)
             }
         }
     }
