@@ -8,7 +8,7 @@ extension ContainerServer {
     ///
     /// Fails when the device can't be read; one that is not here has none.
     ///
-    /// - Parameter byShard: gives the shards of all sharded containers in place of those containers.
+    /// - Parameter byShard: gives the shards that lead the ranges of all sharded containers in place of those containers.
     /// - Returns: the heads of `limit` containers at most, and from where the next page goes on, if there may be one.
     package func containers(
         on device: UInt16, from first: PathHash, withItem name: [UInt8], byShard: Bool = false, limit: Int,
@@ -19,7 +19,7 @@ extension ContainerServer {
                 let head = try? TableHead(decoding: info), !(byShard && head.isSharded)
             else { return nil }
             let hasItem = head.metadata.contains(where: { $0.name == name && !$0.value.isEmpty })
-            return hasItem || byShard && head.sharding?.isActive == true ? head : nil
+            return hasItem || byShard && head.sharding?.leadsRange == true ? head : nil
         }
         return containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
     }

@@ -219,7 +219,8 @@ extension DeviceLog {
         flags.reserveCapacity(asked.rows.count)
         for row in asked.rows {
             let own = try self.row(asked.table.key, name: row.name)
-            flags.append(own?.deleted == true && own?.timestamp == row.timestamp.rawValue)
+            let isFenced = sharding.map { $0.stage(before: row.name + [0]) != .open } ?? false
+            flags.append(!isFenced && own?.deleted == true && own?.timestamp == row.timestamp.rawValue)
         }
         return flags
     }

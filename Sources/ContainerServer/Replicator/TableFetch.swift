@@ -23,6 +23,8 @@ final class TableFetch: @unchecked Sendable {
     /// Set if rows are compared with their objects first.
     var check: RowCheck?
     private var head: TableHead?
+    /// Of a closed shard, whose replicas each drop their rows above it.
+    private var keptRange = KeyRange()
     private var otherDigest: UInt64 = 0
     /// Whether the check has left rows for a later pass.
     private var hasLeftRows = false
@@ -60,9 +62,12 @@ final class TableFetch: @unchecked Sendable {
         mergeHead(needsRows: needsRows).flatMap { [self] in
             log.workers.run(on: eventLoop) { [log, own] in try log.tableInfo(own.key) }
         }.flatMap { [self] info, stats in
-            guard ShardState.stage(of: info) != .retired || isGiven, stats.digest != otherDigest else {
-                return eventLoop.makeSucceededVoidFuture()
+            if !isGiven, ShardState.stage(of: info, before: []) == .retired {
+                guard let state = info.flatMap({ try? TableHead(decoding: $0) })?.sharding, state.stage != .retired
+                else { return eventLoop.makeSucceededVoidFuture() }
+                keptRange = state.range
             }
+            guard stats.digest != otherDigest else { return eventLoop.makeSucceededVoidFuture() }
             guard comparesRecentRows, stats.digest != 0, otherDigest != 0 else { return compareAll() }
             return compareRecent(round: 0, difference: stats.digest ^ otherDigest)
         }.map { [self] in
@@ -190,7 +195,8 @@ final class TableFetch: @unchecked Sendable {
 
     /// Stores those of some sorted rows that are newer than the ones here.
     private func store(_ theirs: [TableRow]) -> EventLoopFuture<Void> {
-        log.workers.run(on: eventLoop) { [log, own] in try log.missing(theirs, in: own) }.flatMap { [self] newer in
+        let kept = theirs.filter { keptRange.through.isEmpty || !keptRange.through.lexicographicallyPrecedes($0.name) }
+        return log.workers.run(on: eventLoop) { [log, own] in try log.missing(kept, in: own) }.flatMap { [self] newer in
             guard let check, let head else { return eventLoop.makeSucceededFuture(newer) }
             return check.run(newer, of: head).map { [self] checked in
                 if checked.count < newer.count { hasLeftRows = true }
