@@ -247,10 +247,122 @@ struct TableReplicatorTests {
     }
 }
 
+/// What a pass costs.
+extension TableReplicatorTests {
+    @Test func unchangedTablesAreNeitherSentNorRead() async throws {
+        let nodes = try TableNodes(devices: 6)
+        try await nodes.runPasses()
+        let withoutTables = nodes.takeRequests()
+        for number in 0..<400 as Range<UInt64> { nodes.fill(nodes.table(number), rows: 0..<1) }
+        try await nodes.runPasses()
+        _ = nodes.takeRequests()
+        let read = try nodes.tablesRead()
+        try await nodes.runPasses()
+        let requests = nodes.takeRequests()
+        #expect(requests <= withoutTables, "\(requests) requests, \(withoutTables) without tables")
+        #expect(try nodes.tablesRead() == read)
+        #expect(nodes.sum(\.comparedTables) == 0)
+
+        let table = nodes.table(7)
+        nodes.fill(table, rows: 1..<2, except: nodes.primaries(table)[0])
+        try await nodes.runPasses()
+        #expect(nodes.sum(\.mergedRows) == 1)
+        // One of 16 partitions, between three replicas.
+        #expect(nodes.sum(\.comparedTables) <= 4 * 50, "\(nodes.sum(\.comparedTables)) tables were compared")
+        let reread = try nodes.tablesRead() - read
+        #expect(reread <= 3 * 50, "\(reread) tables were read")
+        try await nodes.close()
+    }
+
+    @Test(arguments: [0, 1_500]) func aMissedRowIsFoundAmongFew(laterRows: Int) async throws {
+        let nodes = try TableNodes(devices: 3)
+        let table = nodes.table(1)
+        nodes.fill(table, rows: 0..<1_500)
+        nodes.fill(table, rows: 1_500..<1_501, except: 2)
+        nodes.fill(table, rows: 1_501..<1_501 + laterRows)
+        try await nodes.runPasses()
+        #expect(try nodes.logs[2]!.row(table, name: TableNodes.name(1_500)) != nil)
+        let compared = nodes.replicators.map(\.figures.comparedRows)
+        #expect(compared.allSatisfy { (1...10).contains($0) }, "\(compared) rows were compared")
+        try await nodes.close()
+    }
+
+    /// Each replica has a row that is still on its way to the others.
+    @Test func aMissedRowIsFoundAmongFewBesideWriters() async throws {
+        let nodes = try TableNodes(devices: 3)
+        let table = nodes.table(1)
+        nodes.fill(table, rows: 0..<1, except: 2)
+        nodes.fill(table, rows: 1..<2_000)
+        for (device, log) in nodes.logs { _ = log.perform(.row(table, Row(name: [UInt8(device) + 1], timestamp: 10))) }
+        try await nodes.replicators[2].runPass().get()
+        let figures = nodes.replicators[2].figures
+        #expect(figures.mergedRows == 3, "\(figures)")
+        #expect(figures.comparedRows <= 40, "\(figures)")
+        try await nodes.close()
+    }
+
+    @Test func aRowThatHasLeftTheJournalIsFoundToo() async throws {
+        let nodes = try TableNodes(devices: 3)
+        let table = nodes.table(1)
+        nodes.fill(table, rows: 0..<1, except: 2)
+        nodes.fill(table, rows: 1..<8_300)
+        try await nodes.replicators[2].runPass().get()
+        let figures = nodes.replicators[2].figures
+        #expect(figures.mergedRows == 1 && figures.comparedRows > 8_300, "\(figures)")
+        try await nodes.close()
+    }
+
+    @Test func beforeAnUpgradeIsFinishedNoNewMessageIsSent() async throws {
+        let nodes = try TableNodes(devices: 3, formats: .release1)
+        nodes.fill(nodes.table(1), rows: 0..<5)
+        nodes.fill(nodes.table(1), rows: 5..<6, except: 2)
+        try await nodes.runPasses()
+        #expect(nodes.sum(\.mergedRows) == 1)
+        #expect(nodes.counts.comparisons.load(ordering: .relaxed) == 0)
+        try await nodes.close()
+    }
+
+    @Test func aFeedNamesEachChangedTableOnce() async throws {
+        let nodes = try TableNodes(devices: 3)
+        let server = ContainerServer(devices: [0: nodes.logs[0]!], sinks: EventLoopSinks(), logger: TableNodes.logger)
+        let feed = ContainerChangeFeed(server)
+        #expect(feed.next(on: 0) == nil)
+        nodes.fill(nodes.table(1), rows: 0..<3)
+        #expect(feed.next(on: 0) == [nodes.table(1).hash])
+        #expect(feed.next(on: 0) == [])
+        server.use(devices: [0: nodes.logs[1]!])
+        #expect(feed.next(on: 0) == nil)
+        try await nodes.close()
+    }
+}
+
+private final class RequestCounts: Sendable {
+    let all = Atomic(0)
+    let comparisons = Atomic(0)
+}
+
+private final class CountingHandler: StorageHandler {
+    private let server: ContainerServer
+    private let counts: RequestCounts
+
+    init(_ server: ContainerServer, _ counts: RequestCounts) {
+        self.server = server
+        self.counts = counts
+    }
+
+    func handle(_ request: StorageRequest, call: ServerCall) {
+        counts.all.add(1, ordering: .relaxed)
+        if case .replication(.compareTables) = request { counts.comparisons.add(1, ordering: .relaxed) }
+        server.handle(request, call: call)
+    }
+
+    func ended(_ call: ServerCall) {}
+}
+
 /// Some nodes in one process, each with one device in memory and a replicator whose passes are run by hand.
 private final class TableNodes: NodeDirectory {
     static let now: UInt64 = 1 << 40
-    private static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
     let ring: Ring
     let logs: [UInt16: DeviceLog]
@@ -258,7 +370,7 @@ private final class TableNodes: NodeDirectory {
     private let nodes = Mutex<[UInt16: LocalNode]>([:])
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
-    init(devices: Int, replicas: Double = 3, reclaimAfter: TimeAmount = .hours(1)) throws {
+    init(devices: Int, replicas: Double = 3, reclaimAfter: TimeAmount = .hours(1), formats: FormatLevel = .current) throws {
         var builder = try RingBuilder(partPower: 4, replicas: replicas, minPartHours: 0)
         for device in 0..<devices {
             try builder.add(RingDevice(zone: device, ip: "10.0.0.1", port: 1, device: "d\(device)", weight: 1))
@@ -285,16 +397,43 @@ private final class TableNodes: NodeDirectory {
         for device in 0..<UInt16(devices) {
             let server = ContainerServer(
                 devices: [device: logs[device]!], sinks: EventLoopSinks(), logger: Self.logger)
-            nodes.withLock { $0[device] = LocalNode(handler: server) }
+            nodes.withLock { $0[device] = LocalNode(handler: CountingHandler(server, counts)) }
             let replicator = TableReplicator(
                 server: server, nodes: self, eventLoop: group.next(), logger: Self.logger, interval: .hours(1),
                 reclaimAfter: reclaimAfter,
                 updates: TableReplicator.Updates(
                     devices: { [] }, settledSince: { [told] in told.isOn.withLock { $0 } ? .now() : nil }),
-                now: { Timestamp(ticks: Self.now) }
+                now: { Timestamp(ticks: Self.now) }, formats: { formats }
             ) { [ring] in [.account: ring, .container: ring] }
             replicator.start(after: .hours(1))
             replicators.append(replicator)
+        }
+    }
+
+    let counts = RequestCounts()
+
+    func takeRequests() -> Int { counts.all.exchange(0, ordering: .relaxed) }
+
+    func sum(_ figure: (TableReplicator.Figures) -> Int64) -> Int64 { replicators.reduce(0) { $0 + figure($1.figures) } }
+
+    /// For the digests of all devices.
+    func tablesRead() throws -> Int {
+        try logs.reduce(0) { sum, device in
+            try sum + replicators[Int(device.key)].digests[device.key, .container].current(in: device.value, ring).tablesRead
+        }
+    }
+
+    /// Writes rows to the primaries of a table.
+    func fill(_ table: TableKey, rows: Range<Int>, except missing: UInt16? = nil) {
+        for device in primaries(table) where device != missing {
+            for number in rows {
+                let write = Write.row(table, Row(name: Self.name(number), timestamp: 10, bytes: 1, count: 1))
+                if number == rows.last || number % 500 == 0 {
+                    _ = logs[device]!.perform(write)
+                } else {
+                    logs[device]!.submit(write, completion: Ignored.shared)
+                }
+            }
         }
     }
 

@@ -13,11 +13,14 @@ struct RowJournal {
         let new: UInt64
     }
 
-    static let capacity = 8_192
+    static let maxCapacity = 8_192
 
+    private let capacity: Int
     /// Counts the changes.
     private(set) var position = 0
     private var changes: [Change] = []
+
+    init(capacity: Int = Self.maxCapacity) { self.capacity = max(1, min(capacity, Self.maxCapacity)) }
 
     /// The changes before this position are forgotten.
     var start: Int { position - changes.count }
@@ -27,15 +30,15 @@ struct RowJournal {
         let change = Change(table: key.table, name: key.name, old: old?.share(key.name) ?? 0, new: new.share(key.name))
         // Compaction only moves rows.
         guard change.old != change.new else { return }
-        if changes.count < Self.capacity { changes.append(change) } else { changes[position % Self.capacity] = change }
+        if changes.count < capacity { changes.append(change) } else { changes[position % capacity] = change }
         position += 1
     }
 
     /// A table's changes from a position on, which must not be before `start`. The newest comes first.
     func changes(of table: TableKey, from first: Int) -> [Change] {
         var found: [Change] = []
-        for index in (first..<position).reversed() where changes[index % Self.capacity].table == table {
-            found.append(changes[index % Self.capacity])
+        for index in (first..<position).reversed() where changes[index % capacity].table == table {
+            found.append(changes[index % capacity])
         }
         return found
     }
