@@ -208,6 +208,12 @@ BUGS = [
         "case .stored: if !PLANTED, let object { list(",
     ),
     (
+        "journals are trusted without digests",
+        "ObjectServer/Replicator/JournalComparison.swift",
+        "partitions.filter { rest[$0] != 0 }",
+        "partitions.filter { !PLANTED && rest[$0] != 0 }",
+    ),
+    (
         "devices answer those who go by a stale ring",
         "DeviceLog/Standing.swift",
         "guard isOwn else { return .foreign }",
@@ -238,8 +244,8 @@ MEMBERSHIP_BUGS = [
     (
         "membership: unreachable nodes count as settled",
         "Membership/Settler.swift",
-        "guard !isOver.value, Settling(map, statuses: statuses.value).isSettled else {",
-        "guard PLANTED && !isComplete.value || !isOver.value && Settling(map, statuses: statuses.value).isSettled else {",
+        "guard Settling(map, statuses: statuses.value).isSettled else {",
+        "guard PLANTED && !isComplete.value || Settling(map, statuses: statuses.value).isSettled else {",
     ),
     (
         "membership: votes are not saved",
@@ -391,8 +397,8 @@ BUGS += [
     (
         "buckets, listings: a lost shard is taken for an empty one",
         "Proxy/Replicas/Tables/LostListing.swift",
-        "== .never } ?? true",
-        "== .never } ?? !PLANTED",
+        "state?.isLost ?? true",
+        "state?.isLost ?? !PLANTED",
     ),
     (
         "buckets, segments: a lock keeps only the manifest",
