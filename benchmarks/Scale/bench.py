@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -18,15 +19,25 @@ from harness.ringfort import BINARY, Store, call  # noqa: E402
 
 Figures = dict[str, Any]
 SEEKS_PER_SECOND, BYTES_PER_SECOND = 125, 200e6
+# `load.lua` names object n after n * STRIDE % PRIME.
+STRIDE, PRIME = 7919, 99_999_989
+SMALL_STORE, BODY_BYTES = 100_000, 16
 
 
 class Node:
-    """One node whose disks can be told to hang or to behave like hard disks."""
+    """One node whose disks can be told to hang or to behave like hard disks, unless it is `plain`.
 
-    def __init__(self, store: Store, disks: int) -> None:
+    A plain node has the machine's own disk, and one replica.
+    """
+
+    def __init__(self, store: Store, disks: int, plain: bool) -> None:
         self.store, self.disks, self.models = store, disks, store.scratch / "models"
         self.models.mkdir()
-        os.environ["RINGFORT_TEST_DISKS"] = str(self.models)
+        if plain:
+            os.environ.pop("RINGFORT_TEST_DISKS", None)
+            store.arguments += ["--replicas", "1"]
+        else:
+            os.environ["RINGFORT_TEST_DISKS"] = str(self.models)
         store.arguments += ["--devices", str(disks)]
         store.start()
         self.runs = 0
@@ -40,12 +51,21 @@ class Node:
     def load(self, method: str, seconds: int, clients: int = 32, size: int = 8, names: int = 0) -> Figures:
         """Uses the same `names` in every run, or else new ones."""
         self.runs += 1
-        command = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "30s", "-s", str(HERE / "load.lua")]
-        command += [f"http://127.0.0.1:{self.store.port}", "--", method, "/v1/AUTH_admin/c", self.client.token]
-        command += ["" if names else f"-{self.runs}", str(size), str(names or 10**7)]
-        output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+        output = self.wrk(method, seconds, clients, "" if names else f"-{self.runs}", size, names or 10**7)
         result: Figures = json.loads(output.partition("@@")[2])
         return result | {"rate": result["requests"] / result["seconds"]}
+
+    def each(self, method: str, numbers: range) -> int:
+        """Sends one PUT or DELETE for each of these objects, and fails unless all succeed."""
+        output = self.wrk(method, 600, 64, "", BODY_BYTES, len(numbers), numbers.start)
+        if "@@complete" not in output:
+            sys.exit(f"bench-scale: {method} of {numbers} failed: {output}")
+        return len(numbers)
+
+    def wrk(self, method: str, seconds: int, clients: int, *arguments: str | int) -> str:
+        command = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "30s", "-s", str(HERE / "load.lua")]
+        command += [f"http://127.0.0.1:{self.store.port}", "--", method, "/v1/AUTH_admin/c", self.client.token]
+        return subprocess.run([*command, *map(str, arguments)], stdout=subprocess.PIPE, text=True, check=False).stdout
 
     def fill(self, names: int, size: int) -> None:
         seconds = 4
@@ -71,10 +91,10 @@ class Node:
 
 
 @contextlib.contextmanager
-def node(disks: int) -> Iterator[Node]:
+def node(disks: int, plain: bool = False) -> Iterator[Node]:
     store = Store()
     try:
-        yield Node(store, disks)
+        yield Node(store, disks, plain)
     finally:
         store.kill()
         store.remove()
@@ -124,6 +144,61 @@ def bucket(options: argparse.Namespace) -> Figures:
         }
 
 
+def check_listing(one: Node, count: int) -> None:
+    """Names that ascend, belong to numbers below `count`, and are `count` in all, are exactly those written."""
+    client, inverse = one.store.client(), pow(STRIDE, -1, PRIME)
+    etag = hashlib.md5(b"x" * BODY_BYTES).hexdigest()
+    marker, listed = "", 0
+    while rows := json.loads(client("GET", f"/c?format=json&limit=10000&marker={marker}").body):
+        for row in rows:
+            name = row["name"]
+            is_written = len(name) == 8 and int(name) < PRIME and int(name) * inverse % PRIME < count
+            if name <= marker or not is_written or (row["bytes"], row["hash"]) != (BODY_BYTES, etag):
+                sys.exit(f"bench-scale: the listing has {row} after {marker!r}")
+            marker = name
+        listed += len(rows)
+    if listed != count:
+        sys.exit(f"bench-scale: the listing has {listed} of {count} objects")
+
+
+def request_cost(one: Node, count: int, method: str, turn: int) -> float:
+    def work() -> float:
+        if method != "GET":
+            first = turn * count // 5
+            return one.each(method, range(first, first + 10_000))
+        result = one.load("GET", 3, names=count)
+        if result["failed"]:
+            sys.exit(f"bench-scale: {result['failed']} GETs among {count} objects failed")
+        return float(result["requests"])
+
+    return one.cpu_per_request(work)
+
+
+def huge(options: argparse.Namespace) -> Figures:
+    """The CPU time of requests in one huge bucket and in a small store, in turns. Also checks both listings."""
+    with node(4, plain=True) as small, node(4, plain=True) as large:
+        stores = [(small, SMALL_STORE), (large, options.huge_objects)]
+        for one, count in stores:
+            for first in range(0, count, 500_000):
+                end = min(first + 500_000, count)
+                one.each("PUT", range(first, end))
+                print(f"{end:,} of {count:,} objects written", file=sys.stderr, flush=True)
+        large.wait_until_idle()
+        found: Figures = {"objects": options.huge_objects}
+        for method in ("GET", "PUT", "DELETE"):
+            if method == "DELETE":
+                for one, count in stores:
+                    check_listing(one, count)
+                found["listing"] = "as written"
+            turns = [[request_cost(one, count, method, turn) for one, count in stores] for turn in range(5)]
+            found[method] = {
+                "small_us": statistics.median(few for few, _ in turns),
+                "huge_us": statistics.median(many for _, many in turns),
+                "ratio": statistics.median(many / few for few, many in turns),
+            }
+        return found
+
+
 def spread(_: argparse.Namespace) -> Figures:
     rates = {}
     for disks in (6, 48):
@@ -152,12 +227,16 @@ def large_map(_: argparse.Namespace) -> Figures:
     return figures
 
 
-PARTS = {part.__name__: part for part in (hung, bucket, spread, cold, large_map)}
+PARTS = {part.__name__: part for part in (hung, bucket, huge, spread, cold, large_map)}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS))
+    usual = [name for name in PARTS if name != "huge"]
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=usual, help="`huge` runs only if it is named")
+    parser.add_argument("--huge-objects", type=int, default=30_000_000, help="each takes about 1 KB of the disk")
     parser.add_argument("--objects", type=int, default=10_000_000, help="in the large bucket")
     arguments = parser.parse_args()
+    if not SMALL_STORE <= arguments.huge_objects <= PRIME:
+        parser.error(f"--huge-objects must be from {SMALL_STORE} to {PRIME}")
     for name in arguments.only:
         print(json.dumps({name: PARTS[name](arguments)}), flush=True)

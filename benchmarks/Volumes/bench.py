@@ -124,7 +124,8 @@ def compare(targets: list[Target], mebibytes: int, seconds: int, runs: int) -> N
     print("| median | " + " | ".join(target.name for target in targets) + " |")
     print("|---|" + "--:|" * len(targets))
     measure(WORKLOADS, targets, mebibytes, seconds, runs)
-    at_once = [f"{read_after_aging(target, mebibytes):,.0f}" for target in targets]
+    rounds = [[read_after_aging(target, mebibytes) for target in targets] for _ in range(runs)]
+    at_once = [f"{statistics.median(rates):,.0f}" for rates in zip(*rounds, strict=True)]
     print(f"| {AGED[0].name}, the first pass without a pause, MB/s | " + " | ".join(at_once) + " |", flush=True)
     for target in targets:
         age(target, mebibytes)

@@ -80,6 +80,8 @@ class Run(NamedTuple):
     seconds: float
     requests: int
     peak_mib: int
+    # What the process had before the work began.
+    idle_mib: int
 
 
 @contextlib.contextmanager
@@ -94,13 +96,13 @@ def new_target(delay: float) -> Iterator[tuple[DelayingProxy, dict[str, str]]]:
         store.remove()
 
 
-def measure(proxy: DelayingProxy, work: Callable[[], int]) -> Run:
-    """`work` returns its peak memory."""
+def measure(proxy: DelayingProxy, work: Callable[[], tuple[int, int]]) -> Run:
+    """`work` returns its peak memory, and how much of that was in use before."""
     os.sync()
     proxy.requests.clear()
     began = time.monotonic()
-    peak = work()
-    return Run(time.monotonic() - began, len(proxy.requests), peak)
+    peak, idle = work()
+    return Run(time.monotonic() - began, len(proxy.requests), peak, idle)
 
 
 def run_ringfort(api: Any, volume: str, delay: float) -> list[Run]:
@@ -108,13 +110,17 @@ def run_ringfort(api: Any, volume: str, delay: float) -> list[Run]:
     node, made = api.node, []
     process = pathlib.Path(f"/proc/{node.process.pid}")
 
-    def make(kind: str, **fields: str) -> int:
+    def peak_mib() -> int:
+        return int(re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text())[0]) >> 10
+
+    def make(kind: str, **fields: str) -> tuple[int, int]:
         (process / "clear_refs").write_text("5")
+        idle = peak_mib()
         made.append(api.begin(kind, **fields))
         while api.show(kind, made[-1])["status"].startswith(("creating", "restoring")):
             time.sleep(0.05)
         api.wait(kind, made[-1])
-        return int(re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text())[0]) >> 10
+        return peak_mib(), idle
 
     with new_target(delay) as (proxy, credentials):
         secret = node.scratch / "secret"
@@ -135,14 +141,14 @@ def run_restic(source: pathlib.Path) -> list[Run]:
     restored = source.with_name("restored")
     with new_target(DELAY) as (proxy, credentials):
 
-        def restic(*words: str | pathlib.Path) -> int:
+        def restic(*words: str | pathlib.Path) -> tuple[int, int]:
             command = ["restic", "--quiet", "--no-cache", "--repo", f"s3:{proxy.url}/backups", *words]
             environment = {**os.environ, **credentials, "RESTIC_PASSWORD": "bench"}
             with subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL) as process:
                 _, status, usage = os.wait4(process.pid, 0)
             assert status == 0, words
             os.sync()
-            return usage.ru_maxrss >> 10
+            return usage.ru_maxrss >> 10, 0
 
         restic("init")
         runs = [measure(proxy, lambda: restic("backup", source))]
@@ -160,7 +166,8 @@ def report(rounds: list[list[list[Run]]], mebibytes: int) -> None:
             rates.append((mebibytes << 20) / 1e6 / statistics.median(run.seconds for run in runs))
             requests = statistics.median(run.requests for run in runs) * 1024 / mebibytes
             peak = max(run.peak_mib for run in runs)
-            print(f"{work:8}{name:20}{rates[-1]:6.0f} MB/s{requests:7.0f} requests a GiB{peak:6} MiB at the peak")
+            memory = f"{peak:6} MiB at the peak,{peak - min(run.idle_mib for run in runs):4} over idle"
+            print(f"{work:8}{name:20}{rates[-1]:6.0f} MB/s{requests:7.0f} requests a GiB{memory}")
         print(f"{work} at 100 ms: {rates[1] / rates[0]:.2f} of the local rate, {rates[1] / rates[2]:.2f} of restic's")
 
 
