@@ -14,6 +14,7 @@ package final class ContainerServer: StorageHandler {
     let logger: Logger
     /// Told of every container whose rows or head changed.
     package let changes = ChangedContainers()
+    let writeRates = WriteRates()
 
     /// Set while one runs.
     let replicator = Mutex<TableReplicator?>(nil)
@@ -46,8 +47,10 @@ package final class ContainerServer: StorageHandler {
         case .restoreTable(let restore): restoreTable(restore, call: call)
         case .deleteTable(let delete): deleteTable(delete, call: call)
         case .deleteAccount(let delete): deleteAccount(delete, call: call)
-        case .readTable(let table): if !isBehind(table, needsMajority: true, call: call) { readTable(table, call: call) }
-        case .listTable(let list): if !isBehind(list.table, needsMajority: true, call: call) { listTable(list, call: call) }
+        case .readTable(let table):
+            if !isBehind(table, needsMajority: true, call: call) { readTable(table, call: call) }
+        case .listTable(let list):
+            if !isBehind(list.table, needsMajority: true, call: call) { listTable(list, call: call) }
         case .replication(.head(let table)): readTable(table, call: call)
         case .replication(.list(let list)): listTable(list, as: .repair, call: call)
         case .replication(.tables(let query)): tables(query, call: call)
@@ -60,7 +63,8 @@ package final class ContainerServer: StorageHandler {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange, .linkObject,
             .reserveObject,
-            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart,
+            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
+            .readMapPart,
             .changeMap, .program, .users, .identity, .nodeCall, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
@@ -146,6 +150,8 @@ extension DeviceLog {
     /// Answers a call from one of the device's threads.
     func reply(to call: ServerCall, inBackground: Bool = false, _ work: @escaping @Sendable () throws -> StorageReply) {
         workers.run(on: call.eventLoop, inBackground: inBackground, work)
-            .recover { .failed(ContainerServer.failure($0 as? DeviceLogError ?? .closed)) }.whenSuccess { call.reply($0) }
+            .recover { .failed(ContainerServer.failure($0 as? DeviceLogError ?? .closed)) }.whenSuccess {
+                call.reply($0)
+            }
     }
 }

@@ -151,7 +151,8 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withMoreRowsThan: times.shards.busyRows, limit: 64, eventLoop: eventLoop)
+                on: $0, from: $1, withMoreRowsThan: times.shards.firstRows, orRate: times.shards.busyRate,
+                over: times.shards.interval, limit: 64, eventLoop: eventLoop)
         }
         return ShardWorker(
             eventLoop: eventLoop, workers: surroundings.workers, limits: times.shards,

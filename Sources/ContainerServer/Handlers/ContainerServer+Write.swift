@@ -8,25 +8,31 @@ extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
         guard let log = device(put.table, call: call) else { return }
         submit(
-            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, reserveAccess: put.reserveAccess,
+            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient,
+            reserveAccess: put.reserveAccess,
             call: call, completion: RowWrite(server: self, put, mayBeFenced: mayMissFence(put.table, log), call: call))
     }
 
     /// Whether the other replicas may have a fence that this one has lost or not yet received.
     private func mayMissFence(_ table: TableAddress, _ log: DeviceLog) -> Bool {
-        table.kind == .container && log.isUncertain && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
+        table.kind == .container && log.isUncertain
+            && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
             && forwarder.withLock { $0 != nil }
     }
 
     /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.
     package func write(_ object: Write, beside put: PutRow, on log: DeviceLog) -> Write? {
-        guard log.standing(put.table.kind.space, put.table.hash) == .full, !mayMissFence(put.table, log) else { return nil }
+        guard log.standing(put.table.kind.space, put.table.hash) == .full, !mayMissFence(put.table, log) else {
+            return nil
+        }
         return .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
     }
 
-    /// A row is durable: the account has to hear of it.
-    package func noteChange(of table: TableAddress) {
-        if table.kind == .container { changes.insert(table) }
+    /// A change is durable, and has to be reported to the account.
+    ///
+    /// - Parameter rows: that clients have written. They count towards the table's write rate.
+    package func noteChange(of table: TableAddress, rows: Int64 = 1) {
+        if table.kind == .container { changes.insert(table, rows: rows) }
     }
 
     /// Writes to a table that is its device's own: a proxy or an object server with an older ring would count what those of today don't have.
@@ -293,7 +299,7 @@ private final class TableChange: WriteCompletion, @unchecked Sendable {
         switch outcome {
         case .stored where server.hasLeft(table): call.reply(.failed(ContainerServer.notOwn))
         case .stored:
-            server.noteChange(of: table)
+            server.noteChange(of: table, rows: 0)
             call.reply(.tableStored(created: created))
         case .refused: call.reply(refusal ?? .failed(StorageFailure(.io, "refused without a reason")))
         case .failed(let error): call.reply(.failed(ContainerServer.failure(error)))

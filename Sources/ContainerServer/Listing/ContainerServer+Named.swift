@@ -17,11 +17,16 @@ extension ContainerServer {
         let containers = HeadSelection("names in \(prefix), or item \(item ?? [])") { info, stats in
             guard let head = try? TableHead(decoding: info) else { return nil }
             if head.isDeletionFinal { return stats.total.rows > 0 || head.shardTotals?.rows ?? 0 > 0 ? head : nil }
-            let takesRows = head.sharding.map { $0.isShard ? $0.isActive : $0.stage == .open } ?? true
-            return stats.total.rows > 0 && takesRows ? head : nil
+            let takesRows = head.sharding.map { $0.isShard ? $0.leadsRange : $0.stage == .open } ?? true
+            return takesRows && (stats.total.rows > 0 || head.sharding?.stripeCount ?? 1 > 1) ? head : nil
         } confirm: { log, table, head in
-            let mayHaveItem = item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
+            let mayHaveItem =
+                item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
             if head.isDeletionFinal || mayHaveItem { return true }
+            if let state = head.sharding, state.stripeCount > 1 {
+                // The names may be in its other stripes.
+                return !state.range.intersection(KeyRange(after: prefix, through: prefix + [255])).isEmpty
+            }
             var hasName = false
             try log.scan(table, from: .at(prefix)) { name, _ in
                 hasName = name.starts(with: prefix)

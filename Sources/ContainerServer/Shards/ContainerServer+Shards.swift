@@ -6,7 +6,7 @@ import Synchronization
 
 /// A replica's part in splits and merges.
 extension ContainerServer {
-    /// Ends on any event loop, when the rows are durable on a majority of the replicas of their current tables.
+    /// Ends on any event loop, when the rows are durable in their current tables.
     package typealias Forwarder = @Sendable (ForwardedRows) -> EventLoopFuture<Void>
 
     package func use(forwarder: Forwarder?) { self.forwarder.withLock { $0 = forwarder } }
@@ -15,13 +15,14 @@ extension ContainerServer {
         forwarder.withLock { $0 }?(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
     }
 
-    /// Replies once the row is where listings find it.
+    /// Replies once a row that a client waits for is where listings find it.
     func forward(_ put: PutRow, call: ServerCall) {
         let info = try? devices[put.table.device]?.tableInfo(put.table.key).info
-        let head = ShardState.stage(of: info) == .open ? nil : info.flatMap { try? TableHead(decoding: $0) }
+        let isFenced = ShardState.stage(of: info, before: put.row.name + [0]) != .open
+        let head = isFenced ? info.flatMap { try? TableHead(decoding: $0) } : nil
         let rows = ForwardedRows(
             table: put.table.hash, head: head, rows: [put.row], isPatient: put.isPatient,
-            reserveAccess: put.reserveAccess)
+            reserveAccess: put.reserveAccess, sender: put.isPatient && head != nil ? put.table.device : nil)
         reply(to: call, forward(rows, on: call.eventLoop).map { .stored(rowStored: true) })
     }
 
@@ -39,6 +40,7 @@ extension ContainerServer {
             reply(to: call, put(rows, into: table, log, isPatient: isPatient, access, on: call.eventLoop))
         case .bound(let table, let after, let rows):
             log.reply(to: call, inBackground: true) { .body(ByteBuffer(bytes: try log.bound(table, after, rows))) }
+        case .writeRate(let table): call.reply(.body(ByteBuffer(integer: writeRates.rate(of: table))))
         }
     }
 
@@ -69,7 +71,7 @@ extension ContainerServer {
             }
             let write = Write.tableInfo(table.key) { info, _ in TableDecision(merging: head, into: info) }
             return perform([write], on: log, eventLoop, isPatient: false, reserveAccess: access).flatMap { [self] _ in
-                noteChange(of: table)
+                noteChange(of: table, rows: 0)
                 return state(of: table, log, on: eventLoop)
             }
         }
@@ -83,8 +85,9 @@ extension ContainerServer {
         let found = log.workers.run(on: eventLoop, inBackground: isPatient) {
             (try log.missing(rows, in: table), try Self.state(of: table, in: log))
         }
+        let end = (rows.lazy.map(\.name).max { $0.lexicographicallyPrecedes($1) } ?? []) + [0]
         return found.flatMap { [self] missing, before in
-            guard ShardState.stage(of: before.head) == .open else {
+            guard ShardState.stage(of: before.head, before: end) == .open else {
                 return eventLoop.makeSucceededFuture(.table(before))
             }
             let standing = log.standing(table.kind.space, table.hash)
@@ -96,15 +99,19 @@ extension ContainerServer {
             return perform(writes, on: log, eventLoop, isPatient: isPatient, reserveAccess: access).flatMap {
                 [self] outcomes in
                 if outcomes.contains(.fenced) { return state(of: table, log, on: eventLoop).map { .table($0) } }
-                if !outcomes.isEmpty { noteChange(of: table) }
+                if !outcomes.isEmpty { noteChange(of: table, rows: isPatient ? 0 : Int64(outcomes.count)) }
                 return eventLoop.makeSucceededFuture(.stored(rowStored: true))
             }
         }
     }
 
-    /// A page of the containers on a device that have more rows than `rows`, or have been sharded.
+    /// A page of the containers on a device that have more rows than `rows`, or have been sharded. The first page also
+    /// has those that take `busyRate` writes a second.
+    ///
+    /// - Parameter window: the shortest time over which writes are counted. These calls end each count.
     package func containers(
-        on device: UInt16, from first: PathHash, withMoreRowsThan rows: Int64, limit: Int, eventLoop: any EventLoop
+        on device: UInt16, from first: PathHash, withMoreRowsThan rows: Int64, orRate busyRate: Int64,
+        over window: TimeAmount, limit: Int, eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
         let containers = HeadSelection("sharded, or over \(rows) rows") { info, stats in
             guard stats.total.rows > rows || ShardState.isIn(info), let head = try? TableHead(decoding: info),
@@ -112,7 +119,19 @@ extension ContainerServer {
             else { return nil }
             return head
         }
-        return containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
+        let page = containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
+        guard first == HashRange.all.first, let log = devices[device] else { return page }
+        writeRates.update(from: changes, at: eventLoop.now, window: window)
+        let busy = writeRates.tables(on: device, withRate: busyRate, limit: limit)
+        guard !busy.isEmpty else { return page }
+        let small = log.workers.run(on: eventLoop) {
+            try busy.compactMap { table -> TableHead? in
+                let (info, stats) = try log.tableInfo(table.key)
+                guard stats.total.rows <= rows, !ShardState.isIn(info) else { return nil }
+                return info.flatMap { try? TableHead(decoding: $0) }
+            }
+        }
+        return page.and(small).map { page, small in (tables: small + page.tables, next: page.next) }
     }
 }
 
@@ -168,8 +187,7 @@ extension DeviceLog {
             count += 1
             if count == rows { last = Array(name) }
             guard count > rows else { return .next }
-            let length = zip(last, name).prefix { $0 == $1 }.count + 1
-            bound = length < name.count ? Array(name[..<length]) : last
+            bound = KeyRange.bound(between: last, and: Array(name))
             return .stop
         }
         return bound

@@ -4,8 +4,9 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Empties the tables of a device that shards have replaced. It forwards each row before it drops it, because the split
-/// read only a majority, and this replica may have rows of failed writes whose objects exist.
+/// Empties the tables of a device that shards have replaced, and closed tables above their ranges. It forwards each row
+/// before it drops it, because the split read only a majority, and this replica may have rows of failed writes whose
+/// objects exist.
 struct RetiredTables: Sendable {
     let server: ContainerServer
     let control: WorkerControl
@@ -14,7 +15,17 @@ struct RetiredTables: Sendable {
     /// In one pass.
     private static let maxTables = 1_024
     private static let fencedWithRows = HeadSelection("fenced, with rows") { info, stats in
-        stats.digest != 0 && ShardState.stage(of: info) != .open ? try? TableHead(decoding: info) : nil
+        stats.digest != 0 && ShardState.stage(of: info, before: []) != .open ? try? TableHead(decoding: info) : nil
+    } confirm: { log, table, head in
+        guard let state = head.sharding, state.stage == .open else { return true }
+        var hasRow = false
+        for kind in [RowKind.live, .deleted] {
+            try log.scan(table, kind: kind, from: .after(state.range.through)) { _, _ in
+                hasRow = true
+                return .stop
+            }
+        }
+        return hasRow
     }
 
     /// Returns whether no fenced table has rows left, which could undo a deletion in a shard. Never fails.
@@ -23,11 +34,12 @@ struct RetiredTables: Sendable {
     {
         log.workers.run(on: eventLoop) { try Self.fencedWithRows.first(Self.maxTables, in: log) }.flatMap { tables in
             guard !tables.isEmpty else { return eventLoop.makeSucceededFuture(true) }
-            let retired = tables.filter { $0.head.sharding?.stage == .retired }
+            let retired = tables.filter { $0.head.sharding?.stage(before: []) == .retired }
             return BoundedTasks.run(retired.count, width: 4, on: eventLoop, pause: pause) {
                 let (hash, head) = retired[$0]
                 let table = TableAddress(device: device, kind: .container, hash: hash)
-                return drain(table, head, log, after: []).recover {
+                let kept = head.sharding.map { $0.stage == .retired ? [] : $0.range.through } ?? []
+                return drain(table, head, log, after: kept).recover {
                     control.note(error: "the rows of a replaced shard could not be forwarded: \($0)")
                 }
             }.flatMap {
@@ -50,7 +62,8 @@ struct RetiredTables: Sendable {
                 return eventLoop.makeSucceededVoidFuture()
             }
             let forwarded = ForwardedRows(
-                table: table.hash, head: head, rows: rows, isPatient: true, reserveAccess: .limited)
+                table: table.hash, head: head, rows: rows, isPatient: true, reserveAccess: .limited,
+                sender: table.device)
             let evictions = rows.map { Write.evictRow(table.key, name: $0.name, timestamp: $0.timestamp.rawValue) }
             return server.forward(forwarded, on: eventLoop)
                 .flatMap { server.perform(evictions, on: log, eventLoop) }

@@ -5,14 +5,29 @@ package struct ShardLayout: Equatable, Sendable {
     /// The names after `after`, through the next segment's `after`.
     package struct Segment: Equatable, Sendable {
         package var after: [UInt8]
-        package var table: UInt64
-        /// The table that `table` replaces in the latest split or merge.
-        package var source: UInt64?
+        /// Its stripes. The hash of a name selects one.
+        package var tables: [UInt64]
+        /// The tables that had its names before the latest change.
+        package var sources: [UInt64]
+        /// Whether its tables once had the names above it too. They refuse those.
+        package var isClosed: Bool
 
-        package init(after: [UInt8], table: UInt64, source: UInt64? = nil) {
+        package init(after: [UInt8], tables: [UInt64], sources: [UInt64] = [], isClosed: Bool = false) {
             self.after = after
-            self.table = table
-            self.source = source
+            self.tables = tables
+            self.sources = sources
+            self.isClosed = isClosed
+        }
+
+        /// The first stripe, which stands for the range where workers divide their work.
+        package var table: UInt64 { tables[0] }
+
+        /// The index in `tables` of the stripe that has a name.
+        package func stripe(of name: [UInt8]) -> Int {
+            guard tables.count > 1 else { return 0 }
+            var digest = Digest64()
+            digest.add(name)
+            return Int(digest.value % UInt64(tables.count))
         }
     }
 
@@ -21,13 +36,14 @@ package struct ShardLayout: Equatable, Sendable {
     /// The id of the table whose head holds the layout.
     package static let directory: UInt64 = 1
     package static let maxSegments = 2_048
+    package static let maxStripes = 128
     /// A head holds two layouts at most.
     package static let maxBytes = 48 << 10
     private static let maxBoundBytes = 2_048
 
     /// Odd while rows are being copied.
     package private(set) var version: UInt64 = 0
-    package private(set) var segments = [Segment(after: [], table: Self.root)]
+    package private(set) var segments = [Segment(after: [], tables: [Self.root])]
 
     /// The layout of a container that has never been split.
     package init() {}
@@ -35,17 +51,20 @@ package struct ShardLayout: Equatable, Sendable {
     /// A layout of one shard, in place of one that was lost. Its version is above all that came before `time`.
     package init(replacingLostAt time: Timestamp) {
         version = time.ticks * 2
-        segments = [Segment(after: [], table: time.rawValue)]
+        segments = [Segment(after: [], tables: [time.rawValue])]
     }
 
     /// Whether the sources may still have rows that their replacements lack.
     package var isCopying: Bool { version % 2 == 1 }
 
-    /// The tables that the latest change replaces.
-    package var sources: [UInt64] { Set(segments.compactMap(\.source)).sorted() }
+    /// The tables that take rows.
+    package var tables: [UInt64] { Set(segments.flatMap(\.tables)).sorted() }
 
-    /// The tables that replace them.
-    package var replacements: [UInt64] { Set(segments.filter { $0.source != nil }.map(\.table)).sorted() }
+    /// The tables from which the latest change moves rows. Those that it closes are in `tables` too.
+    package var sources: [UInt64] { Set(segments.flatMap(\.sources)).sorted() }
+
+    /// The tables to which it moves them.
+    package var replacements: [UInt64] { Set(segments.filter { !$0.sources.isEmpty }.flatMap(\.tables)).sorted() }
 
     /// The next version, once the rows have been copied. It needs no agreement, because there is no other.
     package var copied: ShardLayout {
@@ -54,23 +73,32 @@ package struct ShardLayout: Equatable, Sendable {
         return next
     }
 
-    /// The same with one segment for each table, and no sources unless they are still being copied.
+    /// The same with one segment for each range, and no sources unless they are still being copied.
     package var compacted: ShardLayout {
         guard !isCopying else { return self }
         var next = self
         next.segments = segments.indices.filter { $0 == 0 || segments[$0 - 1].table != segments[$0].table }.map {
-            Segment(after: segments[$0].after, table: segments[$0].table)
+            Segment(after: segments[$0].after, tables: segments[$0].tables, isClosed: segments[$0].isClosed)
         }
         return next
     }
 
-    /// The next version of a compacted layout, in which new tables replace one. There is one more table than bounds.
-    package func splitting(_ index: Int, at bounds: [[UInt8]], into tables: [UInt64]) -> ShardLayout {
+    /// The next version of a compacted layout, in which new ranges replace one. There is one more than bounds.
+    package func splitting(_ index: Int, at bounds: [[UInt8]], into ranges: [[UInt64]]) -> ShardLayout {
         var next = self
         next.version += 1
         let old = segments[index]
         next.segments[index...index] =
-            zip([old.after] + bounds, tables).map { Segment(after: $0, table: $1, source: old.table) }[...]
+            zip([old.after] + bounds, ranges).map { Segment(after: $0, tables: $1, sources: old.tables) }[...]
+        return next
+    }
+
+    /// The next version of a compacted layout, in which a range that is not closed keeps its names through `bound`.
+    package func closing(_ index: Int, at bound: [UInt8], opening tables: [UInt64]) -> ShardLayout {
+        var next = self
+        next.version += 1
+        next.segments[index].isClosed = true
+        next.segments.insert(Segment(after: bound, tables: tables, sources: segments[index].tables), at: index + 1)
         return next
     }
 
@@ -79,9 +107,16 @@ package struct ShardLayout: Equatable, Sendable {
         var next = self
         next.version += 1
         for index in indices {
-            next.segments[index] = Segment(after: segments[index].after, table: table, source: segments[index].table)
+            next.segments[index] = Segment(
+                after: segments[index].after, tables: [table], sources: segments[index].tables)
         }
         return next
+    }
+
+    /// The table that takes the rows of a name.
+    package func table(of name: [UInt8]) -> UInt64 {
+        let segment = segments[index(of: name)]
+        return segment.tables[segment.stripe(of: name)]
     }
 
     /// The segment of a name.
@@ -98,12 +133,38 @@ package struct ShardLayout: Equatable, Sendable {
         KeyRange(after: segments[index].after, through: index + 1 < segments.count ? segments[index + 1].after : [])
     }
 
-    /// All names of a table, which may span several segments.
-    package func range(of table: UInt64) -> KeyRange? {
-        guard let first = segments.firstIndex(where: { $0.table == table }),
-            let last = segments.lastIndex(where: { $0.table == table })
-        else { return nil }
-        return KeyRange(after: segments[first].after, through: range(at: last).through)
+    /// What the layout says about a table. One that it has replaced has no range any more.
+    package func state(of table: UInt64) -> ShardState {
+        var state = ShardState(table: table)
+        guard let first = segments.firstIndex(where: { $0.tables.contains(table) }) else { return state }
+        let segment = segments[first]
+        // The result of a merge spans several segments.
+        let last = first + segments[first...].prefix { $0.table == segment.table }.count - 1
+        state.range = KeyRange(after: segment.after, through: range(at: last).through)
+        state.stripe = UInt16(segment.tables.firstIndex(of: table) ?? 0)
+        state.stripeCount = UInt16(segment.tables.count)
+        if segment.isClosed { state.upperStage = isCopying && isBeingClosed(last) ? .fenced : .retired }
+        return state
+    }
+
+    private func isBeingClosed(_ index: Int) -> Bool {
+        index + 1 < segments.count && segments[index + 1].sources == segments[index].tables
+    }
+
+    /// What the heads of the sources have to say: fenced while rows are being copied, and retired afterwards.
+    package var sourceStates: [ShardState] {
+        let current = Set(segments.flatMap(\.tables))
+        return sources.map {
+            current.contains($0) ? state(of: $0) : ShardState(table: $0, stage: isCopying ? .fenced : .retired)
+        }
+    }
+
+    /// Whether the head of one of its tables or sources shows that there is a later layout.
+    package func isOutdated(by head: ShardState) -> Bool {
+        guard max(head.stage, head.upperStage) != .open else { return false }
+        let own = state(of: head.table)
+        guard segments.contains(where: { $0.tables.contains(head.table) }) else { return head.stage == .retired }
+        return head.stage != .open || head.upperStage > own.upperStage
     }
 
     /// Whether it is valid, and small enough to be stored.
@@ -116,15 +177,13 @@ package struct ShardLayout: Equatable, Sendable {
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeMultipleIntegers(version, UInt16(clamping: segments.count))
-        var previous: [UInt8] = []
+        var previous = Segment(after: [], tables: [])
         for segment in segments {
-            let shared = zip(previous, segment.after).prefix { $0 == $1 }.count
+            let shared = zip(previous.after, segment.after).prefix { $0 == $1 }.count
             buffer.writeInteger(UInt16(clamping: shared))
             buffer.writeShortBytes(segment.after[shared...])
-            buffer.writeInteger(segment.table)
-            buffer.write(segment.source != nil)
-            if let source = segment.source { buffer.writeInteger(source) }
-            previous = segment.after
+            segment.encodeTables(into: &buffer, previousSources: previous.sources)
+            previous = segment
         }
     }
 
@@ -138,9 +197,53 @@ package struct ShardLayout: Equatable, Sendable {
             guard shared <= previous.count, after.count <= Self.maxBoundBytes,
                 segments.isEmpty ? after.isEmpty : previous.lexicographicallyPrecedes(after)
             else { throw .malformed("the bounds of the shards are out of order") }
-            let table = try reader.integer(UInt64.self)
-            segments.append(Segment(after: after, table: table, source: try reader.flag() ? try reader.integer() : nil))
+            segments.append(try Segment(after: after, from: &reader, previousSources: segments.last?.sources ?? []))
         }
-        guard !segments.isEmpty else { throw .malformed("a layout without shards") }
+        guard segments.last?.isClosed == false else { throw .malformed("a layout without an open last shard") }
+    }
+}
+
+extension ShardLayout.Segment {
+    /// The byte after the first table. Release 1.0 knows only the first flag, and refuses a layout with any other.
+    private struct Flags: OptionSet {
+        let rawValue: UInt8
+
+        static let oneSource = Flags(rawValue: 1)
+        static let closed = Flags(rawValue: 2)
+        static let moreStripes = Flags(rawValue: 4)
+        static let manySources = Flags(rawValue: 8)
+        static let previousSources = Flags(rawValue: 16)
+        static let all = Flags(rawValue: 31)
+    }
+
+    fileprivate func encodeTables(into buffer: inout ByteBuffer, previousSources: [UInt64]) {
+        var flags: Flags = isClosed ? .closed : []
+        if tables.count > 1 { flags.insert(.moreStripes) }
+        if sources.count == 1 { flags.insert(.oneSource) }
+        if sources.count > 1 { flags.insert(sources == previousSources ? .previousSources : .manySources) }
+        buffer.writeMultipleIntegers(table, flags.rawValue)
+        func write(_ ids: ArraySlice<UInt64>) {
+            buffer.writeInteger(UInt16(clamping: ids.count))
+            for id in ids { buffer.writeInteger(id) }
+        }
+        if flags.contains(.oneSource) { buffer.writeInteger(sources[0]) }
+        if flags.contains(.moreStripes) { write(tables.dropFirst()) }
+        if flags.contains(.manySources) { write(sources[...]) }
+    }
+
+    fileprivate init(after: [UInt8], from reader: inout WireReader, previousSources: [UInt64]) throws(WireError) {
+        let first = try reader.integer(UInt64.self)
+        let flags = Flags(rawValue: try reader.integer())
+        guard Flags.all.isSuperset(of: flags) else { throw .malformed("flags of a shard") }
+        func read(limit: Int) throws(WireError) -> [UInt64] {
+            var ids: [UInt64] = []
+            for _ in 0..<(try reader.count(limit: limit, size: 8)) { ids.append(try reader.integer()) }
+            return ids
+        }
+        self.init(after: after, tables: [first], isClosed: flags.contains(.closed))
+        if flags.contains(.oneSource) { sources = [try reader.integer()] }
+        if flags.contains(.moreStripes) { tables += try read(limit: ShardLayout.maxStripes - 1) }
+        if flags.contains(.manySources) { sources = try read(limit: ShardLayout.maxStripes) }
+        if flags.contains(.previousSources) { sources = previousSources }
     }
 }

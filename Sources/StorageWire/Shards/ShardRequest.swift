@@ -5,11 +5,13 @@ package import Ring
 package enum ShardRequest: Equatable, Sendable {
     /// Merges a state into the table's head. The reply is `table`, with the head that results.
     case merge(TableAddress, account: [UInt8], container: [UInt8], ShardState, ReserveAccess)
-    /// Stores the rows that are newer. The reply is `stored`, or `table` with the head if the table is fenced.
+    /// Stores the rows that are newer. The reply is `stored`, or `table` with the head if one of them is fenced.
     case putRows(TableAddress, [TableRow], isPatient: Bool, ReserveAccess)
     /// Asks for a short bound that has so many live rows between it and `after`. The reply is `body`, which is empty if
     /// no row would follow.
     case bound(TableAddress, after: [UInt8], rows: Int)
+    /// Asks how many writes a second the replica has lately taken. The reply is `body`, with an i64.
+    case writeRate(TableAddress)
 
     package static let maxRows = 1_000
     /// Of names and values in one request.
@@ -17,7 +19,9 @@ package enum ShardRequest: Equatable, Sendable {
 
     package var table: TableAddress {
         switch self {
-        case .merge(let table, _, _, _, _), .putRows(let table, _, _, _), .bound(let table, _, _): table
+        case .merge(let table, _, _, _, _), .putRows(let table, _, _, _), .bound(let table, _, _),
+            .writeRate(let table):
+            table
         }
     }
 
@@ -37,6 +41,7 @@ package enum ShardRequest: Equatable, Sendable {
         case .bound(_, let after, let rows):
             buffer.writeMultipleIntegers(UInt8(3), ReserveAccess.none.rawValue, Int64(rows))
             buffer.writeShortBytes(after)
+        case .writeRate: buffer.writeMultipleIntegers(UInt8(4), ReserveAccess.none.rawValue)
         }
     }
 
@@ -59,6 +64,7 @@ package enum ShardRequest: Equatable, Sendable {
         case 3:
             let rows = Int(try reader.number(atLeast: 1))
             self = .bound(table, after: try reader.shortBytes(), rows: rows)
+        case 4: self = .writeRate(table)
         default: throw .unsupported("shard request \(kind)")
         }
     }
@@ -73,12 +79,19 @@ package struct ForwardedRows: Sendable {
     package var rows: [TableRow]
     package var isPatient: Bool
     package var reserveAccess: ReserveAccess
+    /// The device of a fenced replica whose rows no acknowledgement depends on. They go to the corresponding replica
+    /// alone, and not to a majority, so that the row of a failed write stays on a minority (decision 99).
+    package var sender: UInt16?
 
-    package init(table: PathHash, head: TableHead?, rows: [TableRow], isPatient: Bool, reserveAccess: ReserveAccess) {
+    package init(
+        table: PathHash, head: TableHead?, rows: [TableRow], isPatient: Bool, reserveAccess: ReserveAccess,
+        sender: UInt16? = nil
+    ) {
         self.table = table
         self.head = head
         self.rows = rows
         self.isPatient = isPatient
         self.reserveAccess = reserveAccess
+        self.sender = sender
     }
 }

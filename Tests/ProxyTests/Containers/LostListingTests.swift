@@ -30,7 +30,7 @@ struct LostListingTests {
     private struct Interruption: Error {}
 
     private static let keys = ["a", "b", "x", "y"]
-    private static let split = ShardLayout().splitting(0, at: [Array("m".utf8)], into: [10, 11]).copied
+    private static let split = ShardLayout().splitting(0, at: [Array("m".utf8)], into: [[10], [11]]).copied
 
     private func store(_ keys: [String], in cluster: TestCluster) throws {
         for key in keys {

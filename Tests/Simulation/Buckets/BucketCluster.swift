@@ -70,7 +70,11 @@ final class BucketCluster {
     static let keys = ObjectKeys(clusterKey: ClusterKey(secret: Array("simulation".utf8)))
     private static let second = Simulation.second
 
-    init(_ world: World, _ timeline: Timeline, _ features: Set<BucketFeature>, name: String = "") throws {
+    /// - Parameter scale: for a test of how a bucket spreads over devices, all of which are then in every ring.
+    init(
+        _ world: World, _ timeline: Timeline, _ features: Set<BucketFeature>, name: String = "",
+        scale: (devices: Int, shards: ShardLimits)? = nil
+    ) throws {
         self.world = world
         self.timeline = timeline
         self.name = name
@@ -83,8 +87,8 @@ final class BucketCluster {
         used = features.intersection(
             BucketFeature.fewerCopies.union([.erasureCoding, .singleProxy, .skew, .previousFormats]))
         let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil
-        let devices = features.contains(.lostListings) ? 9 : nodeCount
-        let built = try Self.rings(devices: devices, copies: copies, erasure: erasure)
+        let devices = scale?.devices ?? (features.contains(.lostListings) ? 9 : nodeCount)
+        let built = try Self.rings(devices: devices, copies: copies, erasure: erasure, isUniform: scale != nil)
         var rings = ClusterRings(
             version: 1, hasher: PathHasher(prefix: [], suffix: Array("\(world.random.next())".utf8)),
             account: built[0], container: built[1], objects: [built[2], built[3]], previous: nil,
@@ -95,6 +99,9 @@ final class BucketCluster {
         var times = ReplicationTimes(interval: .seconds(2), reclaimAfter: .hours(24 * 365), delayReaping: 0)
         times.orphanAge = .seconds(60)
         times.shards = ShardLimits(maxRows: 4, idleTime: .seconds(-3_600), interval: .milliseconds(500))
+        times.shards.stripeEveryWrite(over: 3)
+        times.shards.busyRate = 6
+        if let scale { times.shards = scale.shards }
         // Ahead only, so that all clocks agree on the day.
         skews = (1...3).map { _ in features.contains(.skew) ? world.pick(0...3 * Int64(WallClock.ticksPerSecond)) : 0 }
         nodes = (1...nodeCount).map { number in
@@ -107,8 +114,8 @@ final class BucketCluster {
             // As on a real device, the head of a bucket with all its settings has to fit.
             node.maximumMetadata = 8 << 10
             if features.contains(.settings) { (node.maximumMetadata, node.segmentSize) = (128 << 10, 8 << 20) }
-            node.mayShard = { [unowned self] in
-                guard mayShard, world.chance(0.4) else { return false }
+            node.mayShard = { [unowned self, isEager = scale != nil] in
+                guard mayShard, isEager || world.chance(0.4) else { return false }
                 used.insert(.shards)
                 return true
             }
@@ -117,12 +124,12 @@ final class BucketCluster {
     }
 
     /// Of accounts, containers and two policies. Devices beyond the first three hold the containers, as SSDs would.
-    private static func rings(devices: Int, copies: Int, erasure: ErasureScheme?) throws -> [Ring] {
+    private static func rings(devices: Int, copies: Int, erasure: ErasureScheme?, isUniform: Bool) throws -> [Ring] {
         try (0..<4).map { index in
             let replicas = index == 2 ? erasure?.fragments ?? copies : copies
-            var builder = try RingBuilder(partPower: 3, replicas: Double(replicas), minPartHours: 0)
+            var builder = try RingBuilder(partPower: isUniform ? 8 : 3, replicas: Double(replicas), minPartHours: 0)
             for device in 0..<devices {
-                let isUsed = devices <= 3 || (index == 1) == (device >= 3)
+                let isUsed = isUniform || devices <= 3 || (index == 1) == (device >= 3)
                 try builder.add(
                     RingDevice(
                         zone: device % 3, ip: "10.0.0.\(device % 3)", port: 1, device: "d\(device)",

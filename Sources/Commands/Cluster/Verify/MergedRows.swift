@@ -48,7 +48,7 @@ struct MergedRows {
             // Names beyond the end of a full page are not complete yet.
             var end = range.through.isEmpty ? nil : range.through
             var isReplaced = false
-            for table in [segment.table] + (segment.source.map { [$0] } ?? []) {
+            for table in segment.tables + segment.sources {
                 let hash = hash(of: table)
                 let (devices, replies) = try questions.ask(hash, in: kind == .account ? .account : .container) {
                     device in
@@ -62,8 +62,8 @@ struct MergedRows {
                     switch reply {
                     case .listing(let listing):
                         isKnown = isKnown || listing.table.head != nil
-                        let stage = ShardState.stage(of: listing.table.head)
-                        if stage == .retired || stage == .fenced && table == segment.table { isReplaced = true }
+                        let stage = ShardState.stage(of: listing.table.head, before: range.end)
+                        if stage == .retired || stage == .fenced && segment.tables.contains(table) { isReplaced = true }
                         let rows = try Self.rows(listing)
                         for row in rows { Self.merge(row, into: &newest) }
                         guard rows.count == Self.page, let last = rows.last?.name else { continue }

@@ -148,6 +148,9 @@ package struct ReplicationOptions: ParsableArguments {
             reclaimAfter: .milliseconds(Int64(reclaimAfter * 1000)), delayReaping: delayReaping)
         if let rows = getenv("RINGFORT_TEST_SHARD_ROWS").flatMap({ Int64(String(cString: $0)) }), rows > 1 {
             times.shards = ShardLimits(maxRows: rows, idleTime: .seconds(1), interval: .milliseconds(100))
+            if let stripes = getenv("RINGFORT_TEST_SHARD_STRIPES").flatMap({ Int(String(cString: $0)) }) {
+                times.shards.stripeEveryWrite(over: stripes)
+            }
         }
         return times
     }

@@ -2,12 +2,14 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Writes rows to a majority of the replicas of the tables that hold their names now. Bound to its event loop.
+/// Writes rows to the tables that hold their names now: to a majority of the replicas, unless they have a
+/// `ForwardedRows.sender`. Bound to its event loop.
 final class RowDelivery {
     private let loop: ReplicaLoop
     private let batch: ForwardedRows
     private let completion: (StorageFailure?) -> Void
-    private var rows: ArraySlice<TableRow>
+    /// Those that have not arrived yet, in the order of their names.
+    private var rows: [TableRow]
     /// Without one, the rows go to the table that they came from.
     private var route: ShardRoute?
     private var refreshes = 0
@@ -18,11 +20,16 @@ final class RowDelivery {
         self.loop = loop
         self.batch = batch
         self.completion = completion
-        rows = batch.rows[...]
+        rows = batch.rows
     }
 
-    static func run(_ loop: ReplicaLoop, _ batch: ForwardedRows, then: @escaping (StorageFailure?) -> Void) {
+    /// - Parameter route: for rows without a head.
+    static func run(
+        _ loop: ReplicaLoop, _ batch: ForwardedRows, by route: ShardRoute? = nil,
+        then: @escaping (StorageFailure?) -> Void
+    ) {
         let delivery = RowDelivery(loop, batch, completion: then)
+        delivery.route = route
         guard let head = batch.head else { return delivery.send() }
         let container = delivery.container(of: head)
         loop.shards.expect(
@@ -44,17 +51,53 @@ final class RowDelivery {
         }
     }
 
+    /// Sends all rows, and then again those that a fence has refused.
     private func send() {
-        guard let first = rows.first else { return completion(nil) }
-        let table = route?.table(of: first.name) ?? batch.table
-        var bytes = 0
-        let group = Array(
-            rows.prefix(ShardRequest.maxRows).prefix { row in
-                defer { bytes += row.name.count + row.value.readableBytes }
-                return bytes < ShardRequest.maxBytes && route?.table(of: row.name) ?? table == table
-            })
+        let groups = groups()
+        var refused: [TableRow] = []
         var fenced: TableHead?
-        let devices = loop.cluster.containers.devices(of: table)
+        loop.runAll(groups.count) { [self] index, done in
+            send(groups[index].rows, to: groups[index].table) { failure, head in
+                guard failure != nil, let head else { return done(failure) }
+                refused += groups[index].rows
+                fenced = head
+                done(nil)
+            }
+        } then: { [self] result in
+            if case .failure(let failure) = result { return completion(failure) }
+            guard let fenced else { return completion(nil) }
+            refreshes = refused.count < rows.count ? 1 : refreshes + 1
+            guard refreshes <= Self.maxRefreshes else { return completion(.fenced) }
+            rows = refused.sorted { $0.name.lexicographicallyPrecedes($1.name) }
+            loop.shards.refresh(loop, container(of: fenced), then: follow)
+        }
+    }
+
+    /// The rows of each request.
+    private func groups() -> [(table: PathHash, rows: [TableRow], bytes: Int)] {
+        var groups: [(table: PathHash, rows: [TableRow], bytes: Int)] = []
+        var unfilled: [PathHash: Int] = [:]
+        for row in rows {
+            let table = route?.table(of: row.name) ?? batch.table
+            let index = unfilled[table] ?? groups.count
+            if index == groups.count { groups.append((table, [], 0)) }
+            groups[index].rows.append(row)
+            groups[index].bytes += row.name.count + row.value.readableBytes
+            let isFull =
+                groups[index].rows.count == ShardRequest.maxRows || groups[index].bytes >= ShardRequest.maxBytes
+            unfilled[table] = isFull ? nil : index
+        }
+        return groups
+    }
+
+    /// - Parameter then: also gets the head of a replica that is fenced, if any.
+    private func send(_ group: [TableRow], to table: PathHash, then: @escaping (StorageFailure?, TableHead?) -> Void) {
+        var fenced: TableHead?
+        var devices = loop.cluster.containers.devices(of: table)
+        if let sender = batch.sender, !devices.isEmpty {
+            let place = loop.cluster.containers.devices(of: batch.table).firstIndex(of: sender) ?? Int(sender)
+            devices = [devices[place % devices.count]]
+        }
         let timeout = batch.isPatient ? loop.limits.commitTimeout : loop.limits.readTimeout
         loop.askMajority(of: devices, timeout: timeout) { [batch] device in
             let address = TableAddress(device: device, kind: .container, hash: table)
@@ -63,16 +106,8 @@ final class RowDelivery {
             if case .stored = reply { return nil }
             if case .table(let state) = reply { fenced = state.head.flatMap { try? TableHead(decoding: $0) } ?? fenced }
             return reply.asFailure
-        } then: { [self] failure in
-            if failure == nil {
-                rows = rows.dropFirst(group.count)
-                refreshes = 0
-                return loop.eventLoop.assumeIsolated().execute { [self] in send() }
-            }
-            guard let fenced else { return completion(failure) }
-            refreshes += 1
-            guard refreshes <= Self.maxRefreshes else { return completion(.fenced) }
-            loop.shards.refresh(loop, container(of: fenced), then: follow)
+        } then: {
+            then($0, fenced)
         }
     }
 }

@@ -35,7 +35,7 @@ struct ShardDirectory {
         guard layout.isCopying else { return then(.success(())) }
         publish(layout) { result in
             if case .failure = result { return then(result) }
-            merge(layout.sources.map { ShardState(table: $0, stage: .fenced) }, then: then)
+            merge(layout.sourceStates, then: then)
         }
     }
 

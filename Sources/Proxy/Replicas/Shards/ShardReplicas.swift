@@ -35,8 +35,8 @@ struct ShardReplicas {
     }
 
     /// Writes rows to a majority of the replicas of the tables that hold their names now.
-    func deliver(_ batch: ForwardedRows) async throws(OperationError) {
-        if let failure = await loop.executor.wait({ RowDelivery.run(loop, batch, then: $0) }) {
+    func deliver(_ batch: ForwardedRows, by route: ShardRoute? = nil) async throws(OperationError) {
+        if let failure = await loop.executor.wait({ RowDelivery.run(loop, batch, by: route, then: $0) }) {
             throw OperationError(failure)
         }
     }

@@ -5,18 +5,26 @@ import StorageWire
 /// A layout that is safe to use: while it is copying, its sources are fenced on a majority of their replicas.
 final class ShardRoute {
     let layout: ShardLayout
-    /// Of the segments' tables.
-    private let hashes: [PathHash]
+    /// Of the stripes of each segment.
+    private let hashes: [[PathHash]]
+    let tableCount: Int
 
     init(_ layout: ShardLayout, of container: TableTarget, by hasher: PathHasher) {
         self.layout = layout.compacted
-        hashes = self.layout.segments.map {
-            hasher.hash(account: container.account, container: container.container, table: $0.table)
+        hashes = self.layout.segments.map { segment in
+            segment.tables.map { hasher.hash(account: container.account, container: container.container, table: $0) }
         }
+        tableCount = hashes.reduce(0) { $0 + $1.count }
     }
 
     /// The table that takes the rows of a name.
-    func table(of name: [UInt8]) -> PathHash { hashes[layout.index(of: name)] }
+    func table(of name: [UInt8]) -> PathHash {
+        let index = layout.index(of: name)
+        return hashes[index][layout.segments[index].stripe(of: name)]
+    }
+
+    /// The table that leads the range of a name; see `ShardState.leadsRange`.
+    func leadingTable(of name: [UInt8]) -> PathHash { hashes[layout.index(of: name)][0] }
 }
 
 /// The routes that an event loop has used. One that is out of date leads to a fenced table, so none has to expire.
@@ -24,10 +32,10 @@ final class ShardRoutes {
     typealias Completion = (Result<ShardRoute, StorageFailure>) -> Void
 
     private var routes: [PathHash: ShardRoute] = [:]
-    private var segmentCount = 0
+    private var tableCount = 0
     private var waiting: [PathHash: [Completion]] = [:]
 
-    private static let maxSegments = 50_000
+    private static let maxTables = 50_000
 
     var isEmpty: Bool { routes.isEmpty }
 
@@ -47,7 +55,7 @@ final class ShardRoutes {
 
     func forget(_ container: PathHash) {
         guard !routes.isEmpty, let route = routes.removeValue(forKey: container) else { return }
-        segmentCount -= route.layout.segments.count
+        tableCount -= route.tableCount
     }
 
     /// Reads the layout of a container that has one. It may be one that was current a moment before the call.
@@ -75,8 +83,8 @@ final class ShardRoutes {
     }
 
     private func keep(_ route: ShardRoute, _ container: TableTarget) -> ShardRoute {
-        segmentCount += route.layout.segments.count - (routes[container.hash]?.layout.segments.count ?? 0)
-        if segmentCount > Self.maxSegments { (routes, segmentCount) = ([:], route.layout.segments.count) }
+        tableCount += route.tableCount - (routes[container.hash]?.tableCount ?? 0)
+        if tableCount > Self.maxTables { (routes, tableCount) = ([:], route.tableCount) }
         routes[container.hash] = route
         return route
     }

@@ -14,16 +14,14 @@ struct ShardSurvey {
         then: @escaping (Result<ShardSurvey, StorageFailure>) -> Void
     ) {
         var survey = ShardSurvey(layout: layout)
-        let sources = layout.sources
-        let tables = sources + Set(layout.segments.map(\.table)).sorted()
+        let tables = Set(layout.sources + layout.tables).sorted()
         loop.runAll(tables.count) { index, done in
             TableRead.run(loop, container.table(tables[index], in: loop.cluster)) { outcome in
                 switch outcome {
                 case .failure(let failure): done(failure)
                 case .success(let state):
                     survey.states[tables[index]] = state
-                    let stage = state.head?.sharding?.stage ?? .open
-                    done(stage == .open || stage == .fenced && index < sources.count ? nil : .fenced)
+                    done(state.head?.sharding.map { layout.isOutdated(by: $0) } == true ? .fenced : nil)
                 }
             }
         } then: {
@@ -31,13 +29,17 @@ struct ShardSurvey {
         }
     }
 
-    /// Whether the sums have every acknowledged write.
-    var isExact: Bool { !layout.isCopying && states.values.allSatisfy(\.areSumsAgreed) }
+    /// Whether the sums have every acknowledged write, and none twice. A closed table counts the few rows above its
+    /// range until its replicas have dropped them.
+    var isExact: Bool {
+        !layout.isCopying && !layout.segments.contains(where: \.isClosed) && states.values.allSatisfy(\.areSumsAgreed)
+    }
 
     /// During a copy, the sources count as they were when they were fenced.
     var totals: ShardState.Totals {
         var sums: [UInt8: TableSum] = [:]
-        for sum in Set(layout.segments.map { $0.source ?? $0.table }).flatMap({ states[$0]?.sums ?? [] }) {
+        let counted = Set(layout.segments.flatMap { $0.sources.isEmpty ? $0.tables : $0.sources })
+        for sum in counted.flatMap({ states[$0]?.sums ?? [] }) {
             let known = sums[sum.policy] ?? TableSum(policy: sum.policy, rows: 0, bytes: 0, count: 0)
             sums[sum.policy] = TableSum(
                 policy: sum.policy, rows: known.rows &+ sum.rows, bytes: known.bytes &+ sum.bytes,

@@ -83,22 +83,25 @@ final class ShardedListing {
     }
 
     private func list(_ segment: ShardLayout.Segment, _ range: KeyRange) {
-        var part = query
+        // The bound tells a closed table's answer for its own range from one for names that it has handed on.
+        var part = query.within(KeyRange(through: range.through))
         part.limit = query.limit - count + (lastPrefix == nil ? 0 : 1)
         let reserve = reserve.map { reserve in { [held = entries.readableBytes] in reserve(held + $0) } }
-        let table = container.table(segment.table, in: loop.cluster)
+        let stripes = segment.tables.map { container.table($0, in: loop.cluster) }
         let isWhole =
             !hasAdvanced || (query.reverse ? remaining.through == range.through : remaining.after == range.after)
-        guard segment.source == nil, isWhole else {
+        guard segment.sources.isEmpty, isWhole else {
             let tables =
-                [MergedListing.Table(table, latest: .open)]
-                + (segment.source.map { [MergedListing.Table(container.table($0, in: loop.cluster), latest: .fenced)] }
-                    ?? [])
+                stripes.map { MergedListing.Table($0, latest: .open) }
+                + segment.sources.map { MergedListing.Table(container.table($0, in: loop.cluster), latest: .fenced) }
             return MergedListing.run(loop, tables, part, within: range.intersection(remaining), reserve: reserve) {
                 [self] in receive($0, range)
             }
         }
-        TableListing.run(loop, onTable: table, part, reserve: reserve) { [self] outcome in
+        guard stripes.count == 1 else {
+            return StripedListing.run(loop, stripes, part, reserve: reserve) { [self] in receive($0, range) }
+        }
+        TableListing.run(loop, onTable: stripes[0], part, reserve: reserve) { [self] outcome in
             receive(outcome.map { ($0.count, $0.encodedEntries) }, range)
         }
     }
@@ -112,7 +115,7 @@ final class ShardedListing {
         case .success(let (added, page)):
             refreshes = 0
             guard append(page, count: added) else {
-                return completion(.failure(StorageFailure(.corrupt, "a listing can't be read")))
+                return completion(.failure(ListingPage.unreadable))
             }
             guard count < query.limit, advance(past: range) else { return completion(.success((count, entries))) }
             loop.eventLoop.assumeIsolated().execute { [self] in listNext() }

@@ -52,12 +52,12 @@ final class BucketRebuild {
         let replacement = ShardLayout(replacingLostAt: began)
         var root = ShardState(table: ShardLayout.root, stage: .retired)
         root.layoutVersion = replacement.version
-        let old = shards.union(layout.segments.map(\.table)).union(layout.sources).subtracting([ShardLayout.root])
+        let old = shards.union(layout.tables).union(layout.sources).subtracting([ShardLayout.root])
         try merge([root] + old.sorted().map { ShardState(table: $0, stage: .retired) })
         let target = before.target
         try proxy.run { try await $0.replicas.shards.publish(replacement, of: target) }
         layout = replacement
-        lostShards = replacement.segments.map(\.table)
+        lostShards = replacement.tables
     }
 
     private func merge(_ states: [ShardState]) throws {
@@ -147,8 +147,7 @@ final class BucketRebuild {
     }
 
     private func state(ofLost shard: UInt64) -> ShardState {
-        var state = ShardState(table: shard)
-        state.range = layout.range(of: shard) ?? KeyRange()
+        var state = layout.state(of: shard)
         state.isSynced = before.root.head?.isSynced ?? false
         // The sharder activates a shard that it is still copying into.
         if !layout.replacements.contains(shard) { state.activated = began }

@@ -38,11 +38,14 @@ struct ListingState {
         account = try proxy.state(of: TableTarget(cluster: cluster, account: name.account))
         layout = try readLayout()
         root = try proxy.state(of: target)
-        let current = Set(layout.segments.map(\.table))
+        let current = Set(layout.tables)
         let tables = current.union(layout.sources).subtracting([ShardLayout.root]).sorted()
         let states = try proxy.states(of: tables.map { target.table($0, in: cluster) }).map { $0.head?.sharding }
         lostShards = zip(tables, states).filter { LostListing.isLost(shard: $0.1) }.map(\.0)
-        let isReplaced = zip(tables, states).contains { current.contains($0.0) && $0.1?.stage ?? .open != .open }
+        let open = Set(layout.segments.filter { !$0.isClosed }.flatMap(\.tables))
+        let isReplaced = states.compactMap { $0 }.contains {
+            current.contains($0.table) && $0.stage != .open || open.contains($0.table) && $0.upperStage != .open
+        }
         let isOutdated = isReplaced || root.head?.sharding?.layoutVersion ?? 0 > layout.version
         guard isOutdated || layout.version == 0 && (root.isSharded || !shards.isEmpty) else { return }
         // A layout is published before anything shows that it exists.

@@ -17,8 +17,8 @@ final class ShardKeeper {
     private var endVisit: (() -> Void)?
     /// The version of the layout whose sources are known to be retired.
     private var cleanVersion: UInt64 = 0
-    private var copied: (version: UInt64, through: [UInt8]) = (0, [])
-    private var lastSurvey: (rows: [UInt64: Int64], time: NIODeadline) = ([:], .distantPast)
+    private var copied: (version: UInt64, sources: Int, through: [UInt8]) = (0, 0, [])
+    private let planner: ShardPlanner
 
     private static let maxSyncPointLagSeconds: Int64 = 3_600
     private static let shardsAtOnce = 16
@@ -29,6 +29,7 @@ final class ShardKeeper {
     init(_ container: TableTarget, _ worker: ShardWorker) {
         self.worker = worker
         (account, name) = (container.account, container.container)
+        planner = ShardPlanner(container, worker.walk.loop, limits: worker.limits)
     }
 
     /// Returns when there is nothing more to do, or when a split or merge begins, which goes on in the background.
@@ -164,60 +165,13 @@ final class ShardKeeper {
 
     /// Returns the layout with the next split or merge, if one is due and may begin now.
     private func plan(_ survey: ShardSurvey) async throws(OperationError) -> ShardLayout? {
-        let (layout, now) = (survey.layout, loop.eventLoop.now)
-        let idleBefore = loop.timestamps.trustedSeconds - worker.limits.idleTime.nanoseconds / 1_000_000_000
         let isDeleted = head.map { $0.put <= $0.deleted } ?? false
-        let milliseconds = max(1_000, (now - lastSurvey.time).nanoseconds / 1_000_000)
-        let shards = layout.segments.map { segment in
-            let state = survey.states[segment.table]
-            let rows = state?.rows ?? 0
-            return ShardPlan.Shard(
-                rows: rows, isIdle: isDeleted || state?.lastChange.seconds ?? 0 <= idleBefore,
-                isBusy: (rows - (lastSurvey.rows[segment.table] ?? rows)) * 1_000 / milliseconds >= ShardLimits.busyRate
-            )
-        }
-        let devices = loop.cluster.containers.devices.count { $0?.weight ?? 0 > 0 }
-        guard let plan = ShardPlan(shards, limits: worker.limits, devices: devices) else {
-            lastSurvey = (survey.states.mapValues(\.rows), now)
-            return nil
-        }
+        guard let plan = await planner.plan(survey, isDeleted: isDeleted) else { return nil }
         let isOpen = try? await loop.value(of: worker.gate(loop.eventLoop))
         guard isOpen == true, worker.control.timeToNextStep() == nil, beginChange() else { return nil }
-        switch plan {
-        case .merge(let indices): return layout.merging(indices, into: newID())
-        case .split(let index, let rows, let pieces):
-            let bounds = try await findBounds(layout.segments[index], rows: rows, count: pieces - 1)
-            try checkpoint()
-            guard !bounds.isEmpty else { return nil }
-            return layout.splitting(index, at: bounds, into: (0...bounds.count).map { _ in newID() })
-        }
-    }
-
-    private func newID() -> UInt64 { max(loop.timestamps.next().rawValue, ShardLayout.directory + 1) }
-
-    /// Any replica's bounds will do.
-    private func findBounds(_ segment: ShardLayout.Segment, rows: Int, count: Int) async throws(OperationError)
-        -> [[UInt8]]
-    {
-        var bounds: [[UInt8]] = []
-        var replica = 0
-        while bounds.count < count {
-            let table = container.table(segment.table, in: loop.cluster)
-            guard replica < table.primaries.count else {
-                throw OperationError(StorageFailure(.unreachable, "no replica responds"))
-            }
-            let device = table.primaries[replica]
-            let request = ShardRequest.bound(table.address(device), after: bounds.last ?? segment.after, rows: rows)
-            let reply = await loop.replicas.ask(
-                .replication(.shard(request)), device: device, timeout: loop.limits.commitTimeout)
-            guard case .body(let bound) = reply else {
-                replica += 1
-                continue
-            }
-            guard bound.readableBytes > 0 else { break }
-            bounds.append(Array(bound.readableBytesView))
-        }
-        return bounds
+        let layout = try await planner.layout(for: plan, survey)
+        try checkpoint()
+        return layout
     }
 
     /// Proposes a layout, and returns the one that the directory has afterwards.
@@ -226,8 +180,7 @@ final class ShardKeeper {
     /// during the copy, and the container's head needs totals before it is fenced.
     private func announce(_ layout: ShardLayout, _ survey: ShardSurvey) async throws(OperationError) -> ShardLayout {
         let heads = layout.replacements.map { table in
-            var state = ShardState(table: table)
-            state.range = layout.range(of: table) ?? KeyRange()
+            var state = layout.state(of: table)
             state.isSynced = head?.isSynced ?? false
             return state
         }
@@ -239,31 +192,31 @@ final class ShardKeeper {
 
     // MARK: Carrying out
 
-    /// Copies the rows of all replaced tables into their replacements, a page at a time.
+    /// Copies the rows of each new range from each of its sources, a page at a time.
     private func copy(_ layout: ShardLayout) async throws(OperationError) {
-        if copied.version != layout.version { copied = (layout.version, []) }
-        while let index = layout.segments[layout.index(of: copied.through + [0])...].firstIndex(where: {
-            $0.source != nil
-        }),
-            let source = layout.segments[index].source
-        {
+        if copied.version != layout.version { copied = (layout.version, 0, []) }
+        let route = ShardRoute(layout, of: container, by: loop.cluster.hasher)
+        let parts = layout.segments.indices.flatMap { index in
+            layout.segments[index].sources.map { (source: $0, range: layout.range(at: index)) }
+        }
+        while copied.sources < parts.count {
             if let pause = worker.control.timeToNextStep() {
                 await loop.sleep(pause)
                 try checkpoint()
                 continue
             }
             worker.control.note(activity: "moving rows of \(container.path)")
-            let range = layout.range(at: index).intersection(KeyRange(after: copied.through))
-            let through = try await copyPage(of: range, from: source, to: layout.segments[index].table)
-            guard !through.isEmpty else { return }
-            copied.through = through
+            let (source, range) = parts[copied.sources]
+            let last = try await copyPage(of: range.intersection(KeyRange(after: copied.through)), from: source, route)
+            copied.through = last ?? []
+            if last == nil { copied.sources += 1 }
             await loop.yield()
         }
     }
 
-    /// Returns the name through which the range has been copied. It is empty at the end of all names.
-    private func copyPage(of range: KeyRange, from source: UInt64, to shard: UInt64) async throws(OperationError)
-        -> [UInt8]
+    /// Returns the last name that it has copied, or `nil` at the end of the range.
+    private func copyPage(of range: KeyRange, from source: UInt64, _ route: ShardRoute) async throws(OperationError)
+        -> [UInt8]?
     {
         let table = MergedListing.Table(container.table(source, in: loop.cluster), earliest: .fenced, latest: .fenced)
         let query = ListTable(table: table.target.address(0), limit: ShardRequest.maxRows, includesDeleted: true)
@@ -271,25 +224,24 @@ final class ShardKeeper {
         try checkpoint()
         var rows: [TableRow] = []
         guard ListingEntry.forEach(in: entries, { if case .row(let row) = $0 { rows.append(row) } }) else {
-            throw OperationError(StorageFailure(.corrupt, "a listing can't be read"))
+            throw OperationError(ListingPage.unreadable)
         }
-        let target = container.table(shard, in: loop.cluster)
         try await loop.replicas.shards.deliver(
-            ForwardedRows(table: target.hash, head: nil, rows: rows, isPatient: true, reserveAccess: .limited))
+            ForwardedRows(table: table.target.hash, head: nil, rows: rows, isPatient: true, reserveAccess: .limited),
+            by: route)
         try checkpoint()
         _ = worker.control.step(Int64(rows.count))
-        return rows.count == query.limit ? rows[rows.count - 1].name : range.through
+        return rows.count == query.limit ? rows.last?.name : nil
     }
 
     /// Activates the new tables and retires the old ones, once the layout without sources is published.
     private func clean(_ layout: ShardLayout) async throws(OperationError) {
         let active = layout.replacements.map { table in
-            var state = ShardState(table: table)
-            state.range = layout.range(of: table) ?? KeyRange()
+            var state = layout.state(of: table)
             state.activated = loop.timestamps.next()
             return state
         }
-        try await merge(active + layout.sources.map { ShardState(table: $0, stage: .retired) })
+        try await merge(active + layout.sourceStates)
         cleanVersion = layout.version
     }
 }

@@ -3,8 +3,7 @@ package import NIOCore
 import Ring
 package import StorageWire
 
-/// Splits and merges the listings of containers, and keeps their totals. It also forwards the rows that reach a
-/// replaced table on this node.
+/// Splits and merges the listings of containers, and keeps their totals.
 package final class ShardWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
@@ -55,16 +54,4 @@ package final class ShardWorker: @unchecked Sendable {
     }
 
     var hasRoomForChange: Bool { keepers.values.count(where: \.isChanging) < Self.maxChanging }
-
-    /// See `RowDelivery`. From any thread. The future fails with a `StorageFailure`.
-    package func forward(_ rows: ForwardedRows) -> EventLoopFuture<Void> {
-        walk.eventLoop.flatSubmit { [self] in
-            walk.refreshCluster()
-            return walk.loop.future { [walk] in
-                do { try await walk.loop.replicas.shards.deliver(rows) } catch {
-                    throw StorageFailure(reporting: error)
-                }
-            }
-        }
-    }
 }
