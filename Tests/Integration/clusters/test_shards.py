@@ -32,10 +32,12 @@ def expected(names, prefix="", delimiter="", marker="", end_marker="", reverse=F
 
 
 class ShardTests(unittest.TestCase):
+    environment = ("RINGFORT_TEST_SHARD_ROWS=8",)
+
     def setUp(self):
         self.store = store = Store()
         self.addCleanup(store.remove)
-        store.prefix = ("env", "RINGFORT_TEST_SHARD_ROWS=8")
+        store.prefix = ("env", *self.environment)
         store.arguments += ["--replicate-every", "1"]
         store.start()
         self.swift, self.s3 = store.client(), connect(store)
@@ -219,3 +221,9 @@ class ShardTests(unittest.TestCase):
         self.settle(30)
         self.assertEqual(self.swift("PUT", "/bucket/15a", b"x", {"X-Delete-After": "1"}).status, 201)
         eventually(lambda: "15a" not in self.listed(), "its row is gone")
+
+
+class StripeTests(ShardTests):
+    """The same, where every range that is written to has three stripes of 4 rows."""
+
+    environment = ("RINGFORT_TEST_SHARD_ROWS=4", "RINGFORT_TEST_SHARD_STRIPES=3")
