@@ -21,6 +21,8 @@ package final class OwnObjects {
     /// Longer than a node pauses its large transfers.
     private static let replicaTimeout = TimeAmount.milliseconds(200)
     private static let avoidance = TimeAmount.seconds(5)
+    /// Requests that one `gather` has in flight.
+    private static let gatherWidth = 16
 
     package init(_ loop: ProxyLoop, container: String, policy: UInt8) {
         self.loop = loop
@@ -126,17 +128,32 @@ package final class OwnObjects {
     ///
     /// If that replica lacks the range, fails or is slow, the usual read by a majority decides.
     package func getImmutable(_ name: String, range: Range<Int>) async throws(OperationError) -> ByteBuffer? {
-        // With erasure coding, a replica may have only a reference to the fragments.
-        if !range.isEmpty, range.count <= ReadRange.maximumLength, let target = try? await find(name),
-            target.fragments == nil, let device = nearestDevice(of: target)
-        {
-            switch await loop.replicas.read(range, of: target, from: device, timeout: Self.replicaTimeout) {
-            case .object(let object) where object.body?.readableBytes == range.count: return object.body
-            case .failed: avoidedDevices[device] = loop.eventLoop.now + Self.avoidance
-            default: break
-            }
+        if 1...ReadRange.maximumLength ~= range.count, let address = await nearestReplica(of: name) {
+            let reply = await read(ReadRange(address: address, offset: Int64(range.lowerBound), length: range.count))
+            if case .object(let object) = reply, object.body?.readableBytes == range.count { return object.body }
         }
         return try await get(name) { range.clamped(to: 0..<$0) }
+    }
+
+    /// Reads many ranges of such objects from their nearest replicas, with few requests for each device.
+    ///
+    /// Returns `nil` for a range that did not come, whatever the reason; `getImmutable` then decides.
+    package func gather(_ ranges: [(name: String, range: Range<Int>)]) async -> [ByteBuffer?] {
+        var requests = RangeRequests(for: loop.cluster)
+        var address: ObjectAddress?
+        for (number, (name, range)) in ranges.enumerated() {
+            if number == 0 || name != ranges[number - 1].name { address = await nearestReplica(of: name) }
+            guard let address, 1...ReadRange.maximumLength ~= range.count else { continue }
+            requests.add(range, at: address, number: number)
+        }
+        var bodies = [ByteBuffer?](repeating: nil, count: ranges.count)
+        try? await loop.executor.forEach(requests.all.count, width: Self.gatherWidth) { [self] index in
+            let (request, numbers) = requests.all[index]
+            guard !isAvoided(request.address.device) else { return }
+            let reply = await read(request)
+            for (number, body) in zip(numbers, request.bodies(in: reply)) { bodies[number] = body }
+        }
+        return bodies
     }
 
     /// Returns up to `limit` rows whose names have the prefix and come after the marker.
@@ -147,9 +164,20 @@ package final class OwnObjects {
         return try await loop.replicas.page(table, query).rows
     }
 
-    private func nearestDevice(of target: ObjectTarget) -> UInt16? {
-        let now = loop.eventLoop.now
-        return loop.cluster.nearestFirst(target.primaries).first { (avoidedDevices[$0] ?? now) <= now }
+    private func nearestReplica(of name: String) async -> ObjectAddress? {
+        // With erasure coding, a replica may have only a reference to the fragments.
+        guard let target = try? await find(name), target.fragments == nil,
+            let device = loop.cluster.nearestFirst(target.primaries).first(where: { !isAvoided($0) })
+        else { return nil }
+        return ObjectAddress(device: device, policy: target.policy, hash: target.hash)
+    }
+
+    private func isAvoided(_ device: UInt16) -> Bool { avoidedDevices[device].map { $0 > loop.eventLoop.now } ?? false }
+
+    private func read(_ request: ReadRange) async -> StorageReply {
+        let reply = await loop.replicas.read(request, timeout: Self.replicaTimeout)
+        if case .failed = reply { avoidedDevices[request.address.device] = loop.eventLoop.now + Self.avoidance }
+        return reply
     }
 
     // MARK: The container
