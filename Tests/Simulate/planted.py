@@ -271,14 +271,20 @@ BUGS += [
     (
         "shards: a listing ignores the tables that are being copied",
         "Proxy/Replicas/Shards/ShardedListing.swift",
-        "guard segment.source == nil, isWhole",
-        "guard PLANTED || segment.source == nil, isWhole",
+        "guard segment.sources.isEmpty, isWhole",
+        "guard PLANTED || segment.sources.isEmpty, isWhole",
     ),
     (
         "shards: a merge copies only its first table",
         "Proxy/Workers/Shards/ShardKeeper.swift",
-        "guard !through.isEmpty else",
-        "guard !through.isEmpty, !(PLANTED && layout.sources.count > 1) else",
+        "while copied.sources < parts.count {",
+        "while copied.sources < (PLANTED && layout.sources.count > 1 ? 1 : parts.count) {",
+    ),
+    (
+        "shards: a closed table takes rows above its range",
+        "DeviceLog/Commit/Changes.swift",
+        "return bound.lexicographicallyPrecedes(name)",
+        "return !PLANTED && bound.lexicographicallyPrecedes(name)",
     ),
     (
         "sharing: links are collected while their copy is written",
@@ -447,6 +453,7 @@ OPTIONS = {
     "damaged copies": ROT,
     "replay stops": ROT,
     "handoffs give up": ("--with", "short", "eventual", "partitions", "unsparing"),
+    "devices answer those": ("--with", "short", "rings", "partitions", "unsparing"),
 }
 
 
