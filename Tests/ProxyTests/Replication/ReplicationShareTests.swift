@@ -16,7 +16,7 @@ import Testing
             let link = ReplicationLink(
                 loop, ContainerFacts(of: cluster.container().hash, head: head),
                 RemoteDestination(remote: "far", bucket: "copy"), rules: ReplicationRules(stored: document))
-            let share = ReplicationShare(KeyRange(), lease: ReplicationLease(link, table: ShardLayout.root, holder: 0))
+            let share = ReplicationShare(lease: ReplicationLease(link, table: ShardLayout.root, holder: 0))
             share.beginScanIfDue(link, now: loop.eventLoop.now)
 
             // This task begins when the scan waits for its first page, which in an empty bucket is also its last.

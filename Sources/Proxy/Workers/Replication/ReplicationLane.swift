@@ -105,10 +105,10 @@ final class ReplicationLane {
     /// Takes on the keys of a table that the worker has found. What it replaces is dropped by a later pass first.
     func add(table: UInt64, keys: KeyRange) {
         if let known = shares.first(where: { $0.overlaps(keys) }) {
-            if known.lease.table.table == table { known.isFound = true }
+            if known.lease.table.table == table, known.keys == keys { known.isFound = true }
             return
         }
-        let share = ReplicationShare(keys, lease: ReplicationLease(link, table: table, holder: holder))
+        let share = ReplicationShare(lease: ReplicationLease(link, table: table, keys: keys, holder: holder))
         shares.insert(share, at: shares.firstIndex { $0.keys.reaches(beyond: keys.after) } ?? shares.endIndex)
     }
 

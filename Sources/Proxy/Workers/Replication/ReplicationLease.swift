@@ -31,6 +31,7 @@ final class ReplicationLease {
     private let loop: ProxyLoop
     private let objects: OwnObjects
     let table: TableTarget
+    let keys: KeyRange
     private let name: String
     private let bucketName: String
     private var record: Record
@@ -38,8 +39,10 @@ final class ReplicationLease {
     /// From then on, the leases of the tables that this one has replaced are over.
     private let handover: NIODeadline
     private(set) var awaitsHandover = false
-    /// Its table has been split or merged.
+    /// Its table has been split or merged, or has handed its upper keys on.
     private(set) var isReplaced = false
+    /// Its table lives on with fewer keys, whose lease has the same name.
+    private var isNarrowed = false
 
     static let container = "replication"
     private static let renewalInterval = TimeAmount.seconds(10)
@@ -50,7 +53,8 @@ final class ReplicationLease {
     private static let maxLeadSeconds: Int64 = 15 * 60
 
     /// - Parameter table: `ShardLayout.root`, or a shard that is active already.
-    init(_ link: ReplicationLink, table: UInt64, holder: Int) {
+    init(_ link: ReplicationLink, table: UInt64, keys: KeyRange = KeyRange(), holder: Int) {
+        self.keys = keys
         loop = link.loop
         self.table = link.table.table(table, in: link.loop.cluster)
         handover = table == ShardLayout.root ? .distantPast : link.loop.eventLoop.now + .seconds(Self.durationSeconds)
@@ -113,7 +117,8 @@ final class ReplicationLease {
     /// Reads the stored lease, unless its table turns out to be replaced.
     private func read() async throws(OperationError) -> ByteBuffer? {
         let state = try await loop.replicas.read(table.table(table.table, in: loop.cluster))
-        isReplaced = state.head?.sharding.map { $0.stage != .open } ?? !table.isContainer
+        isReplaced = state.head?.sharding.map { $0.stage(before: keys.end) != .open } ?? !table.isContainer
+        isNarrowed = isReplaced && state.head?.sharding?.stage == .open
         return isReplaced ? nil : try await objects.get(name)
     }
 
@@ -123,7 +128,7 @@ final class ReplicationLease {
         guard !table.isContainer else { return }
         loop.executor.spawn { [self] in
             _ = try? await read()
-            if isReplaced { remove() }
+            if isReplaced, !isNarrowed { remove() }
         }
     }
 

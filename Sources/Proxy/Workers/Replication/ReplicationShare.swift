@@ -3,7 +3,6 @@ import StorageWire
 
 /// The keys of one shard, or of a whole bucket, that this node sends to a destination. Bound to its event loop.
 final class ReplicationShare {
-    let keys: KeyRange
     let lease: ReplicationLease
     private(set) var failedKeys = FailedKeys()
     /// Whether the backlog may have entries for these keys.
@@ -19,11 +18,9 @@ final class ReplicationShare {
 
     private static let scanInterval = TimeAmount.hours(24)
 
-    init(_ keys: KeyRange, lease: ReplicationLease) {
-        self.keys = keys
-        self.lease = lease
-    }
+    init(lease: ReplicationLease) { self.lease = lease }
 
+    var keys: KeyRange { lease.keys }
     var isScanning: Bool { scan != nil }
 
     func overlaps(_ other: KeyRange) -> Bool { keys.reaches(beyond: other.after) && other.reaches(beyond: keys.after) }
