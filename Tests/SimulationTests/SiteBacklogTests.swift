@@ -122,6 +122,19 @@ struct SiteBacklogTests {
         #expect(try sites.replicas() == Set(Self.keys))
     }
 
+    @Test func anIdleBucketIsNotReadUntilItChanges() throws {
+        let sites = try Sites(seed: 5)
+        defer { sites.end() }
+        sites.rest(seconds: 70)
+        let before = sites.home.network.tableReads
+        sites.rest(seconds: 20)
+        let after = sites.home.network.tableReads
+        #expect(after.listings == before.listings, "\(before) before, \(after) after")
+        try sites.upload(["key"])
+        sites.rest(seconds: 6)
+        #expect(try sites.replicas() == ["key"])
+    }
+
     @Test(arguments: [false, true])
     func keysThatAreRefusedOrHangStayInTheBacklogAlone(hangs: Bool) throws {
         let sites = try Sites(seed: 2)

@@ -66,15 +66,20 @@ def per_second(times: dict[str, float]) -> float:
 
 
 def connect(here: Site, there: Site, bucket: str) -> None:
-    """The worker notices a new rule within 10 seconds, and then scans the bucket."""
+    """The worker notices a new rule within 5 seconds, and then scans the bucket."""
     versioned(there.s3, bucket)
     replicate(versioned(here.s3, bucket), rule("other", bucket))
-    time.sleep(13)
+    time.sleep(8)
 
 
 def log_records(*sites: Site) -> int:
     lines = (line for site in sites for line in call(site.port, "GET", "/metrics").body.decode().splitlines())
     return sum(int(float(line.split()[-1])) for line in lines if line.startswith("ringfort_device_committed_records"))
+
+
+def cpu_seconds(site: Site) -> float:
+    fields = pathlib.Path(f"/proc/{site.process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def measure_lag(here: Site, there: Site, rate: int, seconds: int) -> None:
@@ -89,15 +94,20 @@ def measure_lag(here: Site, there: Site, rate: int, seconds: int) -> None:
 def measure_drain(here: Site, there: Site, count: int, size: int) -> None:
     bucket = f"backlog-{size}"
     versioned(there.s3, f"direct-{size}")
+    began = cpu_seconds(there)
     direct = per_second(upload([there.client() for _ in range(CLIENTS)], f"direct-{size}", count, size))
+    direct_cpu = cpu_seconds(there) - began
     connect(here, there, bucket)
     ringfort("workers", "pause", "bucket-replication", "--data", here.data)
     before = log_records(here, there)
     upload([here.client() for _ in range(CLIENTS)], bucket, count, size)
+    used = [cpu_seconds(site) for site in (here, there)]
     ringfort("workers", "resume", "bucket-replication", "--data", here.data)
     drained = per_second(arrivals(there.client(), bucket, count))
+    sender, receiver = ((cpu_seconds(site) - old) / direct_cpu for site, old in zip((here, there), used, strict=True))
     print(f"{size >> 10} KiB: the backlog drains at {drained:.0f}/s, {drained / direct:.0%} of {direct:.0f} uploads/s")
     print(f"    {(log_records(here, there) - before) / count:.0f} log records for each object, at both sites")
+    print(f"    CPU time, of a direct upload's: {sender:.1f} at the sender, {receiver:.1f} at the receiver")
 
 
 def main() -> None:

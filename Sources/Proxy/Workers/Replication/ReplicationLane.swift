@@ -7,7 +7,8 @@ import StorageWire
 /// its event loop.
 ///
 /// It sweeps the backlog from the oldest entry on, again and again. An entry is deleted only after its key is up to
-/// date, so a failure or a crash leaves it for a later sweep.
+/// date, so a failure or a crash leaves it for a later sweep. An idle lane of an unsharded bucket sleeps until the
+/// worker visits that again, which it does after a change.
 final class ReplicationLane {
     /// The entries of one key in one page.
     private struct Batch {
@@ -47,7 +48,10 @@ final class ReplicationLane {
     private var nextIdleCheck = NIODeadline.distantPast
     /// Keys with a write under way, which are left alone until the next tick.
     private var unsettled: Set<[UInt8]> = []
+    /// Set between two ticks, unless it sleeps.
     private var timer: Scheduled<Void>?
+    /// The worker's passes since it fell asleep; `nil` while it is awake.
+    private var passesAsleep: Int?
     private var watchdog: Scheduled<Void>?
 
     /// While keys keep coming, the end of a peer's backlog is read this often, and this far back.
@@ -62,6 +66,8 @@ final class ReplicationLane {
     private static let busyInterval = TimeAmount.seconds(1)
     /// After a minute without work.
     private static let idleInterval = TimeAmount.seconds(5)
+    /// A bucket that still has its rule, and is still this node's, is visited more often.
+    private static let maxPassesAsleep = 2 * WalkSchedule.fullPassPeriod
     private static let countInterval = TimeAmount.seconds(15)
     private static let checkInterval = TimeAmount.seconds(60)
 
@@ -88,7 +94,7 @@ final class ReplicationLane {
 
     func start() {
         watch()
-        tick()
+        startTick()
     }
 
     func stop() {
@@ -114,6 +120,13 @@ final class ReplicationLane {
 
     /// Drops the shares that the last pass did not find, and stops with the last one.
     func beginPass() {
+        if let passes = passesAsleep {
+            passesAsleep = passes + 1
+            guard passes >= Self.maxPassesAsleep else { return }
+            stop()
+            // This removes the lease if the bucket or its rule is gone.
+            return loop.executor.spawn { [self] in try? await readRules() }
+        }
         for share in shares where !share.isFound || share.lease.isReplaced { share.lease.removeIfReplaced() }
         shares.removeAll { !$0.isFound || $0.lease.isReplaced }
         for share in shares { share.isFound = false }
@@ -141,20 +154,41 @@ final class ReplicationLane {
 
     // MARK: Each second
 
-    private func tick() {
+    /// Looks for work at once if the lane is idle. Returns whether it sleeps afterwards.
+    ///
+    /// - Parameter maySleep: whether the worker would notice a new entry in the backlog.
+    func visit(maySleep: Bool) async -> Bool {
+        if passesAsleep != nil || maySleep && timer != nil && isIdle { await tick(maySleep: maySleep) }
+        return passesAsleep != nil
+    }
+
+    private var isBusy: Bool { now < lastWork + .minutes(1) }
+    private var isIdle: Bool { !isBusy && running.isEmpty && retries.problem.isEmpty && failedKeys == 0 }
+
+    private func startTick() {
+        timer = nil
+        loop.executor.spawn { [self] in await tick(maySleep: false) }
+    }
+
+    private func tick(maySleep: Bool) async {
+        timer.take()?.cancel()
         worker.refreshCluster()
-        loop.executor.spawn { [self] in
-            do throws(ReplicationFailure) { try await maintain() } catch { fail(nil, error) }
-            guard !isStopped else { return worker.dropStoppedLanes() }
-            worker.publish(self)
-            scheduleTick()
+        do throws(ReplicationFailure) { try await maintain() } catch { fail(nil, error) }
+        guard !isStopped else { return worker.dropStoppedLanes() }
+        worker.publish(self)
+        if backlog.count > 0 || now < followUntil || shares.contains(where: \.isScanning) { lastWork = now }
+        guard !maySleep || !isIdle else {
+            passesAsleep = 0
+            watchdog?.cancel()
+            return
         }
+        if passesAsleep.take() != nil { watch() }
+        scheduleTick()
     }
 
     private func scheduleTick() {
-        if backlog.count > 0 || now < followUntil || shares.contains(where: \.isScanning) { lastWork = now }
-        let interval = now < lastWork + .minutes(1) ? Self.busyInterval : Self.idleInterval
-        timer = loop.eventLoop.assumeIsolated().scheduleTask(in: interval) { [self] in tick() }
+        let interval = isBusy ? Self.busyInterval : Self.idleInterval
+        timer = loop.eventLoop.assumeIsolated().scheduleTask(in: interval) { [self] in startTick() }
     }
 
     private func maintain() async throws(ReplicationFailure) {
@@ -193,7 +227,9 @@ final class ReplicationLane {
         let hasOtherRights = [S3Item.policy, RuleKind.replication.authorsItem].contains {
             changed.facts.head.storedItem($0) != link.facts.head.storedItem($0)
         }
-        if changed.digest != link.digest || hasOtherRights && (failedKeys > 0 || !running.isEmpty) {
+        // The rules may have been disabled and enabled again in between.
+        let isRewritten = changed.rulesTime != link.rulesTime && passesAsleep != nil
+        if changed.digest != link.digest || isRewritten || hasOtherRights && (failedKeys > 0 || !running.isEmpty) {
             for share in shares { share.scanAgain() }
         }
         link = changed

@@ -82,6 +82,9 @@ struct ReplicationLink {
         TableTarget(cluster: loop.cluster, account: facts.head.account, container: facts.head.container)
     }
 
+    /// When the rules were stored.
+    var rulesTime: Timestamp? { facts.head.metadata.first { $0.name == S3Item.replication }?.timestamp }
+
     var now: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
 
     /// What policies forbid the rules' author to read.

@@ -27,22 +27,27 @@ package final class ReplicationWorker: @unchecked Sendable {
     private let walk: ContainerWalk
     private let source: TableSource
     private let timestamps: TimestampSource
+    private let isSuspended: @Sendable ([UInt8]) -> Bool
     private let settings = Mutex<[String: Remote]>([:])
+    /// As the last pass knew them.
+    private var knownRemotes: [String: Remote] = [:]
     /// By the names of their leases, as are the figures.
     private var lanes: [String: ReplicationLane] = [:]
     private let figures = Mutex<[String: Figures]>([:])
     private var budgets: [String: RemoteBudget] = [:]
 
-    /// A new configuration is noticed within this time.
-    private static let maxInterval = TimeAmount.seconds(10)
+    /// A new configuration, or a change of an idle bucket, is noticed within this time.
+    private static let maxInterval = TimeAmount.seconds(5)
 
     /// - Parameters:
     ///   - interval: between searches for buckets.
     ///   - keys: decrypt objects and the credentials of remotes.
+    ///   - isSuspended: whether nothing of an account may be sent.
     package init(
         eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount, timestamps: TimestampSource,
-        keys: ObjectKeys?, source: TableSource
+        keys: ObjectKeys?, source: TableSource, isSuspended: @escaping @Sendable ([UInt8]) -> Bool = { _ in false }
     ) {
+        self.isSuspended = isSuspended
         self.source = source
         self.timestamps = timestamps
         walk = ContainerWalk(
@@ -54,9 +59,11 @@ package final class ReplicationWorker: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             walk.start(if: { [self] in beginPass() }) { [self] bucket, state in
-                if let head = state.head, let keys = bucket.shareKeys, state.isSharded == (bucket.share != nil) {
-                    open(ContainerFacts(of: bucket.hash, head: head), table: bucket.share?.table, keys: keys)
-                }
+                guard !isSuspended(bucket.account), let head = state.head, let keys = bucket.shareKeys,
+                    state.isSharded == (bucket.share != nil)
+                else { return }
+                let facts = ContainerFacts(of: bucket.hash, head: head)
+                if await open(facts, table: bucket.share?.table, keys: keys) { walk.rest(bucket) }
             }
         }
     }
@@ -83,18 +90,26 @@ package final class ReplicationWorker: @unchecked Sendable {
     private func beginPass() -> Bool {
         for lane in lanes.values { lane.beginPass() }
         dropStoppedLanes()
+        let remotes = remotes
+        if remotes != knownRemotes { walk.wakeAll() }
+        knownRemotes = remotes
         if lanes.values.allSatisfy(\.retries.problem.isEmpty) { control.noteRecovery() }
         return !lanes.isEmpty || !remotes.isEmpty
     }
 
-    private func open(_ facts: ContainerFacts, table: UInt64?, keys: KeyRange) {
-        guard !walk.isStopped, let holder = source.devices().min() else { return }
+    /// Returns whether all lanes of the bucket sleep.
+    private func open(_ facts: ContainerFacts, table: UInt64?, keys: KeyRange) async -> Bool {
+        var allSleep = true
         for link in ReplicationLink.all(walk.loop, facts) {
+            guard !walk.isStopped, let holder = source.devices().min() else { return false }
             let name = ReplicationLease.name(of: link)
             if let lane = lanes[name], !lane.isStopped {
                 lane.add(table: table ?? ShardLayout.root, keys: keys)
+                // A shard's entries are in a table on other devices.
+                if await !lane.visit(maySleep: table == nil) { allSleep = false }
                 continue
             }
+            allSleep = false
             let shared = budgets[link.destination.remote] ?? RemoteBudget(walk.loop.executor)
             budgets[link.destination.remote] = shared
             let lane = ReplicationLane(link, of: self, holder: Int(holder), budget: shared)
@@ -102,6 +117,7 @@ package final class ReplicationWorker: @unchecked Sendable {
             lane.add(table: table ?? ShardLayout.root, keys: keys)
             lane.start()
         }
+        return allSleep
     }
 
     // MARK: Metrics

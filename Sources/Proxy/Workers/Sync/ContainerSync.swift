@@ -18,6 +18,7 @@ package final class ContainerSync: @unchecked Sendable {
     private let settings = Mutex<SyncSettings?>(nil)
     /// `nil` unless policies bind the Swift API.
     private let subjects = Mutex<PolicySubjects?>(nil)
+    private let isSuspended: @Sendable ([UInt8]) -> Bool
     private var memories: [PathHash: SyncMemory] = [:]
     /// Counts the objects that were checked at their destinations.
     package let control = WorkerControl(name: "container-sync", unit: .objects)
@@ -33,10 +34,13 @@ package final class ContainerSync: @unchecked Sendable {
     /// - Parameters:
     ///   - interval: from the end of a pass to the next one.
     ///   - timestamps: the clock of this node.
+    ///   - isSuspended: whether nothing of an account may be sent.
     package init(
         eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount = .seconds(30),
-        timestamps: TimestampSource, source: TableSource
+        timestamps: TimestampSource, source: TableSource,
+        isSuspended: @escaping @Sendable ([UInt8]) -> Bool = { _ in false }
     ) {
+        self.isSuspended = isSuspended
         walk = ContainerWalk(
             control, width: Self.containersAtOnce, eventLoop: eventLoop, workers: workers, interval: interval,
             timestamps: timestamps, source: source)
@@ -64,6 +68,7 @@ package final class ContainerSync: @unchecked Sendable {
         subjects.withLock { $0 = found }
         walk.use(users)
         self.settings.withLock { $0 = needsUsers && found == nil ? nil : settings?.sync }
+        eventLoop.execute { [self] in walk.wakeAll() }
     }
 
     // MARK: Containers
@@ -89,6 +94,7 @@ package final class ContainerSync: @unchecked Sendable {
     }
 
     private func sync(_ container: TableTarget, _ state: TableState) async {
+        guard !isSuspended(container.account) else { return }
         do throws(OperationError) {
             guard let turn = try beginTurn(container, state) else { return }
             control.note(activity: "syncing \(container.path)")
@@ -128,7 +134,12 @@ package final class ContainerSync: @unchecked Sendable {
         let point = head.syncPoint.flatMap { $0.destination == fingerprint ? $0 : nil }
         let begun = memory.begin(standing, point, now: now)
         memories[container.hash] = memory
-        guard let begun else { return nil }
+        guard let begun else {
+            // Until the sync point has passed the last change, it has to be moved on.
+            let next = state.lastChange > point?.time ?? .never ? state.lastChange.seconds + SyncWalk.margin : .max
+            walk.rest(container, until: min(next, (point?.lastLook ?? 0) + SyncMemory.lookInterval))
+            return nil
+        }
         let line = SyncLine(to: destination, userKey: key)
         return Turn(container, line: line, denials: denials, lastLook: point?.lastLook ?? 0, walk: begun)
     }
