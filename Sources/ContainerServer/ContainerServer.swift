@@ -55,6 +55,7 @@ package final class ContainerServer: StorageHandler {
         case .replication(.list(let list)): listTable(list, as: .repair, call: call)
         case .replication(.tables(let query)): tables(query, call: call)
         case .replication(.rows(let query)): rows(query, call: call)
+        case .replication(.compareTables(let request)): compare(request, call: call)
         case .replication(.fetchTables(let fetch)): fetchTables(fetch, call: call)
         case .replication(.shard(let request)): handle(request, call: call)
         case .replication(.tablePasses): tablePasses(call)
