@@ -58,6 +58,7 @@ bench-cluster: release
 bench-listings: release
 	scripts/install-dependencies peers
 	/usr/bin/python3 benchmarks/Listings/bench.py $(ARGS)
+	.venv/bin/python benchmarks/Listings/costs.py
 
 # A hung disk, a large bucket, modelled hard disks and a map of 10,000 devices. `make bench-scale ARGS="--only hung"`.
 bench-scale: release
