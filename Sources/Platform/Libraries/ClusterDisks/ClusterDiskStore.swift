@@ -20,11 +20,13 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
     private var lastRetry = NIODeadline.distantFuture
     private var readsInFlight = 0
     /// Bounded by the callers, which limit the bytes that they have in flight.
-    private var waitingReads = CircularBuffer<() -> Void>()
+    private var waitingReads = CircularBuffer<(weight: Int, start: () -> Void)>()
     private var isStartingReads = false
 
     /// Each may hold a response of 512 KiB.
     private static let maximumReads = 48
+    /// So many gathered ranges count as one read.
+    private static let rangesPerRead = 16
     private static let firstPause = TimeAmount.milliseconds(20)
     private static let longestPause = TimeAmount.milliseconds(500)
 
@@ -63,15 +65,25 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
         read({ try await $0.getImmutable(name, range: range) }, then: then)
     }
 
-    private func read(_ attempt: @escaping Attempt<ByteBuffer?>, then: @escaping DiskCompletion<ByteBuffer?>) {
+    package func gather(
+        _ ranges: [(name: String, range: Range<Int>)], then: @escaping @Sendable ([ByteBuffer?]) -> Void
+    ) {
+        let weight = (ranges.count + Self.rangesPerRead - 1) / Self.rangesPerRead
+        read(weight: weight, { await $0.gather(ranges) }, then: { then((try? $0.get()) ?? ranges.map { _ in nil }) })
+    }
+
+    private func read<Value: Sendable>(
+        weight: Int = 1, _ attempt: @escaping Attempt<Value>, then: @escaping DiskCompletion<Value>
+    ) {
         onLoop { [self] in
-            waitingReads.append { [self] in
+            let start = { [self] in
                 retry(attempt) { [self] result in
-                    readsInFlight -= 1
+                    readsInFlight -= weight
                     then(result)
                     startReads()
                 }
             }
+            waitingReads.append((weight, start))
             startReads()
         }
     }
@@ -104,8 +116,8 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
         guard !isStartingReads else { return }
         isStartingReads = true
         while readsInFlight < Self.maximumReads, let read = waitingReads.popFirst() {
-            readsInFlight += 1
-            read()
+            readsInFlight += read.weight
+            read.start()
         }
         isStartingReads = false
     }
