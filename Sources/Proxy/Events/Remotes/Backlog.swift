@@ -28,7 +28,7 @@ struct Backlog {
         guard let bucket, BacklogGroup.isUsed(beside: key) else { return try await add(key) }
         let route = BacklogWriter.Route(
             bucket: bucket.hash, generation: bucket.head.start, policy: bucket.head.policy, destination: destination,
-            shard: loop.shards[key.containerHash]?.table(of: key.object), reserveAccess: key.reserveAccess)
+            shard: loop.shards[key.containerHash]?.leadingTable(of: key.object), reserveAccess: key.reserveAccess)
         let isAdded = try await loop.backlog.add(key.object, to: route, on: loop) {
             group async throws(OperationError) in try await add(group, beside: key)
         }
