@@ -60,7 +60,7 @@ final class ReplicationLane {
     private static let followDuration = TimeAmount.seconds(5)
     /// A bucket that sends nothing must still learn that its destination has become a peer.
     private static let idleCheckInterval = TimeAmount.minutes(10)
-    private static let page = 256
+    private static let page = 512
     /// A scan fills the backlog up to this size, and a larger one is counted less often.
     private static let shortBacklog = 1000
     private static let busyInterval = TimeAmount.seconds(1)

@@ -12,7 +12,7 @@ final class RowPrefetch {
     /// `nil` once the rows are there.
     private var waiting: [() -> Void]? = []
 
-    static let maxKeys = 128
+    static let maxKeys = 512
     /// A page with fewer of the keys costs more than their own listings.
     static let minKeys = 8
     /// Far less than it takes for a lease to pass to another node, which would write receipts.
