@@ -72,9 +72,12 @@ class Node:
         while self.load("PUT", seconds, size=size, names=names)["requests"] < names + 64:
             seconds *= 2
 
-    def metric(self, pattern: str) -> float:
+    def series(self, pattern: str) -> list[float]:
         text = call(self.store.port, "GET", "/metrics").body.decode()
-        return sum(float(value) for value in re.findall(rf"^{pattern}\S* (\S+)$", text, re.M))
+        return [float(value) for value in re.findall(rf"^{pattern}\S* (\S+)$", text, re.M)]
+
+    def metric(self, pattern: str) -> float:
+        return sum(self.series(pattern))
 
     def moved_rows(self) -> float:
         return self.metric('ringfort_worker_done_total{worker="sharder"')
@@ -210,6 +213,23 @@ def spread(_: argparse.Namespace) -> Figures:
     return {"rates": rates, "ratio": rates[48] / rates[6]}
 
 
+def ascending(options: argparse.Namespace) -> Figures:
+    """For each 5 s of ascending keys on 48 disks: the mean disk's records against those of the busiest."""
+    with node(48) as one:
+        shares, puts = [], 0
+        first = before = one.series("ringfort_device_committed_records")
+        for _ in range(options.windows):
+            result = json.loads(one.wrk("PUT", 5, 64, "ascending", 1, 1).partition("@@")[2])
+            if result["failed"]:
+                sys.exit(f"bench-scale: {result['failed']} PUTs failed")
+            puts += result["requests"]
+            after = one.series("ringfort_device_committed_records")
+            each = [new - old for old, new in zip(before, after, strict=True)]
+            shares.append(round(statistics.mean(each) / max(each), 2))
+            before = after
+        return {"puts": puts, "shares": shares, "records_per_replica": (sum(before) - sum(first)) / puts / 3}
+
+
 def cold(_: argparse.Namespace) -> Figures:
     with node(36) as one:
         one.fill(60_000, 16_384)
@@ -227,7 +247,7 @@ def large_map(_: argparse.Namespace) -> Figures:
     return figures
 
 
-PARTS = {part.__name__: part for part in (hung, bucket, huge, spread, cold, large_map)}
+PARTS = {part.__name__: part for part in (hung, bucket, huge, spread, ascending, cold, large_map)}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
@@ -235,6 +255,7 @@ if __name__ == "__main__":
     parser.add_argument("--only", nargs="+", choices=PARTS, default=usual, help="`huge` runs only if it is named")
     parser.add_argument("--huge-objects", type=int, default=30_000_000, help="each takes about 1 KB of the disk")
     parser.add_argument("--objects", type=int, default=10_000_000, help="in the large bucket")
+    parser.add_argument("--windows", type=int, default=48, help="of 5 s, with ascending keys")
     arguments = parser.parse_args()
     if not SMALL_STORE <= arguments.huge_objects <= PRIME:
         parser.error(f"--huge-objects must be from {SMALL_STORE} to {PRIME}")

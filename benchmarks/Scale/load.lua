@@ -1,8 +1,9 @@
 -- Arguments after `--`: method, path of the container, token, prefix of the names, bytes of a body, number of names.
 -- PUT writes the names in turn, and GET reads them at random. A name's number is scattered, so that keys are in no order.
+-- With the prefix `ascending`, each name is above all earlier ones instead, also those of earlier runs.
 -- With a further argument, the number of a first name, each of the names gets exactly one PUT or DELETE.
 local method, base, headers, prefix, body, count, first
-local turn, succeeded = 0, 0
+local turn, succeeded, began = 0, 0, os.time()
 
 local function count_response(status)
   if status == 200 then return end
@@ -27,6 +28,9 @@ end
 
 function request()
   turn = turn + 1
+  if prefix == "ascending" then
+    return wrk.format(method, string.format("%s/%d-%09d", base, began, turn), headers, body)
+  end
   local number = method == "PUT" and turn % count or math.random(count) - 1
   if first then
     -- wrk never sends the first request, and wants more while the last ones are under way.
