@@ -112,7 +112,7 @@ package final class QuotaCheck {
         if !quotas.container.isEmpty {
             let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
             var state = try await read(table, adding: size) { state, spent in
-                // The totals of shards lag anyway. The sums of a single table are exact, so the last check reads them.
+                // A single table takes every row anyway, so the last check can afford to read it.
                 guard announced > 0 || head.isSharded && state.isSharded else { return false }
                 return QuotaLeases.covers(spent, of: quotas.container, used: (state.bytes, state.count))
             }
@@ -140,7 +140,8 @@ package final class QuotaCheck {
     {
         let now = loop.eventLoop.now
         if let state = commits.leases.spend(size, in: table.hash, now: now, if: isCovered) { return state }
-        let state = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority)
+        let stored = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority)
+        let state = await loop.replicas.withCurrentTotals(stored, of: table)
         commits.leases.note(state, of: table.hash, askedAt: now)
         return state
     }

@@ -68,6 +68,16 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aSmallShardedBucketCountsWhatItsTotalsLack() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create(metadata: Self.quota("X-Container-Quota-Bytes", bytes: 11)).isStored)
+        let shards = try await cluster.splitEmpty(cluster.container(), at: "m")
+        let (bucket, commits) = (try await facts(of: cluster), QuotaCommits())
+        try await cluster.writeRows(["a", "b"], to: shards[0])
+        #expect(await check(1, in: bucket, cluster, commits) == .quota)
+        try await cluster.stop()
+    }
+
     @Test func aLeaseEndsWithItsShareOrItsTime() {
         let (leases, table, start) = (QuotaLeases(), PathHash(high: 1, low: 2), NIODeadline.uptimeNanoseconds(5))
         let state = TableState(

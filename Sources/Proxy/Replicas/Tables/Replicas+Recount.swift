@@ -44,6 +44,16 @@ extension Replicas {
         return isIdle && state.rows <= Self.maxCountedRows ? try await countRows(of: table, state) : state
     }
 
+    /// Replaces the lagging totals of a small sharded container with its shards' sums, if those can be read.
+    func withCurrentTotals(_ state: TableState, of table: TableTarget) async -> TableState {
+        guard state.isSharded, state.isLive, state.rows <= Self.maxCountedRows,
+            let survey = try? await shards.survey(table)
+        else { return state }
+        var state = state
+        state.sums = survey.totals.sums
+        return state
+    }
+
     private func countRows(of table: TableTarget, _ state: TableState) async throws(OperationError) -> TableState {
         let maxRows = state.rows <= Self.smallRows ? Self.maxCountedRowsOfSmall : Self.maxCountedRows
         var sums: [UInt8: TableSum] = [:]
