@@ -112,7 +112,7 @@ extension TestCluster {
     /// Gives an empty container two shards, and returns them. The second has the names after `bound`.
     func splitEmpty(_ container: TableTarget, at bound: String) async throws -> [TableTarget] {
         var directory = ShardState(table: ShardLayout.directory)
-        directory.decided = ShardLayout().splitting(0, at: [bound.bytes], into: [10, 11]).copied
+        directory.decided = ShardLayout().splitting(0, at: [bound.bytes], into: [[10], [11]]).copied
         let shards = [10, 11].map { (table: UInt64) in
             var state = ShardState(table: table)
             state.activated = Timestamp(ticks: 1)
