@@ -187,9 +187,7 @@ package final class DeviceLog: Sendable {
         if !directory.holdsPackedBodies { configuration.maximumPackedBody = 0 }
         let recovered = try Recovery(catalog: catalog, files: files, configuration: configuration, logger: logger).run()
         let first = UInt64(recovered.nextSegment) << 32
-        catalog.memory.withLock { [limit = configuration.journalEntries] in
-            ($0.journal, $0.rowChanges) = (ObjectJournal(limit: limit, origin: first), RowJournal(capacity: limit))
-        }
+        catalog.beginJournals(limit: configuration.journalEntries, origin: first)
         let blobs = BlobFiles(
             directory: directory.blobs, fileSystem: directory.fileSystem,
             first: try catalog.lastBlob(from: first).map { $0 + 1 } ?? first, configuration: configuration)

@@ -49,6 +49,14 @@ final class Catalog: Sendable {
         }
     }
 
+    /// Called after recovery, whose replayed changes are not news to other replicas.
+    func beginJournals(limit: Int, origin: UInt64) {
+        memory.withLock { memory in
+            memory.journal = ObjectJournal(limit: limit, origin: origin)
+            memory.rowChanges = RowJournal(capacity: limit)
+        }
+    }
+
     // MARK: Lookups. Memory comes first: an entry leaves it only after the index has it.
 
     func object(_ key: ObjectKey, mayBlock: Bool = true) throws(DeviceLogError) -> ObjectEntry? {
