@@ -14,6 +14,8 @@ final class DirectDownload: CachedBytesOutlet, @unchecked Sendable {
     private var object: OpenRecord?
     private var transfer: (any BodyStream)?
     private var sent: Int64 = 0
+    /// A device may still offer a piece after this, which the caller has begun to send in another way.
+    private var isOver = false
 
     private init(to output: ResponseOutput) { self.output = output }
 
@@ -50,7 +52,7 @@ final class DirectDownload: CachedBytesOutlet, @unchecked Sendable {
         if !output.exchange.isWritable { transfer?.pause() }
     }
 
-    func prepareToSend() -> Bool { output.exchange.prepareToSend() }
+    func prepareToSend() -> Bool { !isOver && output.exchange.prepareToSend() }
 
     func send(_ bytes: CachedBytes) {
         sent += Int64(bytes.bytes.count)
@@ -58,6 +60,7 @@ final class DirectDownload: CachedBytesOutlet, @unchecked Sendable {
     }
 
     private func end() {
+        isOver = true
         output.onChange = nil
         transfer?.cancel()
         gate.end()
