@@ -69,8 +69,10 @@ package final class StorageServices: Sendable {
     package struct Surroundings: Sendable {
         package var nodes: any NodeDirectory
         package var group: any EventLoopGroup
-        /// For all workers, whose long turns would delay clients' requests. `nil`: they run on `group`.
+        /// For the workers, whose long turns would delay clients' requests. `nil`: they run on `group`.
         package var background: (any EventLoopGroup)?
+        /// The same for the object replicator alone, since clients wait for some of its fetches.
+        package var repairs: (any EventLoopGroup)?
         /// The budget of background work, which is told of clients' requests.
         package var processor: ProcessorShare?
         package var workers: WorkerPool
@@ -91,7 +93,8 @@ package final class StorageServices: Sendable {
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,
-            processor: ProcessorShare? = nil, workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
+            repairs: (any EventLoopGroup)? = nil, processor: ProcessorShare? = nil,
+            workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
             listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
@@ -104,6 +107,7 @@ package final class StorageServices: Sendable {
             self.nodes = nodes
             self.group = group
             self.background = background
+            self.repairs = repairs
             self.processor = processor
             self.workers = workers
             self.clock = clock
@@ -127,7 +131,7 @@ package final class StorageServices: Sendable {
         startsBehind = logs.values.contains { $0.isUncertain }
         eventLoop = surroundings.group.next()
         let (nodes, group, logger) = (surroundings.nodes, surroundings.group, surroundings.logger)
-        let clock = surroundings.clock
+        let (clock, repairs) = (surroundings.clock, surroundings.repairs ?? group)
         var background = surroundings
         background.group = surroundings.background ?? group
         let sinks = EventLoopSinks()
@@ -152,7 +156,7 @@ package final class StorageServices: Sendable {
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
         replicator = ObjectReplicator(
-            server: objects, eventLoop: background.group.next(), fetchLoops: Array(background.group.makeIterator()),
+            server: objects, eventLoop: repairs.next(), fetchLoops: Array(repairs.makeIterator()),
             usesJournals: { rings.now.formats >= .release1Point1 }, logger: logger, interval: times.interval,
             reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version },

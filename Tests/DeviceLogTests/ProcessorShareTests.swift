@@ -127,18 +127,19 @@ struct ProcessorShareTests {
         let now = Atomic<UInt64>(second)
     }
 
-    @Test func loopsDoNotRestWhileAClientWaitsForARepair() {
+    @Test func onlyTheReplicatorDoesNotRestWhileAClientWaitsForARepair() {
         let clock = Clock()
         let share = ProcessorShare(cores: 2, clock: MonotonicClock { clock.now.load(ordering: .relaxed) })
         #expect(!share.isWatching)
-        #expect(share.loopRest(after: millisecond) == 0)
+        #expect(share.loopRest(after: millisecond, fetchesObjects: true) == 0)
         clock.now.add(100 * millisecond, ordering: .relaxed)
         share.add(ShareSteering.Report(requests: 100, loops: ShareSteering.Delays(count: 10, late: 10)))
-        #expect(share.loopRest(after: 5 * millisecond) == share.limits.maximumLoopRest)
+        #expect(share.loopRest(after: 5 * millisecond, fetchesObjects: true) == share.limits.maximumLoopRest)
         share.noteAwaitedRepair()
-        #expect(share.loopRest(after: 5 * millisecond) == 0)
+        #expect(share.loopRest(after: 5 * millisecond, fetchesObjects: true) == 0)
+        #expect(share.loopRest(after: 5 * millisecond, fetchesObjects: false) == share.limits.maximumLoopRest)
         clock.now.add(share.limits.awaitedRepairTime, ordering: .relaxed)
-        #expect(share.loopRest(after: 5 * millisecond) == share.limits.maximumLoopRest)
+        #expect(share.loopRest(after: 5 * millisecond, fetchesObjects: true) == share.limits.maximumLoopRest)
     }
 }
 

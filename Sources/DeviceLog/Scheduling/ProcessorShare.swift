@@ -28,7 +28,7 @@ package final class ProcessorShare: Sendable {
         /// The longest rest of a thread, and of an event loop, which has timers and several workers.
         var maximumRest: UInt64 = 1_000_000_000
         var maximumLoopRest: UInt64 = 25_000_000
-        /// For so long after a client has begun to wait for a repair, event loops do not rest.
+        /// For so long after a client has begun to wait for a repair, the replicator's loops do not rest.
         var awaitedRepairTime: UInt64 = 50_000_000
 
         package init() {}
@@ -147,18 +147,21 @@ package final class ProcessorShare: Sendable {
     }
 
     /// The same for a background event loop, between two of its ticks.
-    package func paceLoop() {
+    ///
+    /// - Parameter fetchesObjects: whether it runs the object replicator, for which clients may wait.
+    package func paceLoop(fetchesObjects: Bool) {
         guard let time = takeThreadTime() else { return }
         let seen = awaited.changes
-        let rest = loopRest(after: time)
-        if rest > 0 { awaited.wait(after: seen, nanoseconds: rest) }
+        let rest = loopRest(after: time, fetchesObjects: fetchesObjects)
+        guard rest > 0 else { return }
+        if fetchesObjects { awaited.wait(after: seen, nanoseconds: rest) } else { Pause.microseconds(Int(rest / 1000)) }
     }
 
     /// The nanoseconds for which an event loop rests after it has used so many.
-    func loopRest(after time: UInt64) -> UInt64 {
+    func loopRest(after time: UInt64, fetchesObjects: Bool) -> UInt64 {
         let now = clock.nanoseconds
         let isAwaited = state.withLock { now < $0.awaitedUntil || $0.steering.hasDeviceOutOfSync(now: now) }
-        return charge(time, maximumRest: isAwaited ? 0 : limits.maximumLoopRest)
+        return charge(time, maximumRest: fetchesObjects && isAwaited ? 0 : limits.maximumLoopRest)
     }
 
     /// Charges the calling thread, and returns the nanoseconds for which it should rest.

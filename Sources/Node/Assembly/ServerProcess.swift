@@ -15,8 +15,9 @@ import Synchronization
 /// What every serving process has: event loops, workers, log, metrics, the lock on its directory, and an orderly end.
 package final class ServerProcess: Sendable {
     package let group: MultiThreadedEventLoopGroup
-    /// Event loops that no client's connection is on; see `StorageServices.Surroundings.background`.
+    /// Event loops that no client's connection is on; see `StorageServices.Surroundings`.
     let background: MultiThreadedEventLoopGroup
+    let repairs: MultiThreadedEventLoopGroup
     let processor = ProcessorShare(cores: System.coreCount)
     package let workers: WorkerPool
     package let registry = MetricsRegistry()
@@ -55,9 +56,9 @@ package final class ServerProcess: Sendable {
                 processor.watchThisLoop()
             }
         }
-        background = MultiThreadedEventLoopGroup(
-            numberOfThreads: min(max(2, System.coreCount / 4), 8), metricsDelegate: LoopPacer(processor: processor))
-        for eventLoop in background.makeIterator() { eventLoop.execute(EventLoopThread.mark) }
+        let threads = min(System.coreCount / 4, 4)
+        background = LoopPacer(processor: processor, fetchesObjects: false).makeGroup(threads: max(2, threads))
+        repairs = LoopPacer(processor: processor, fetchesObjects: true).makeGroup(threads: max(1, threads))
         try processor.register(on: registry)
         CrashReport.crashIfAsked(on: group.next())
         try registry.counter("ringfort_event_loop_disk_calls_total", "Calls that could have blocked an event loop; a bug") {
@@ -112,6 +113,7 @@ package final class ServerProcess: Sendable {
         workers.close()
         // At the same time, since each hands calls to the other.
         background.shutdownGracefully { _ in }
+        repairs.shutdownGracefully { _ in }
         try? group.syncShutdownGracefully()
         log.drain()
         // A thread that waits for a hung disk keeps the process, and so the lock, beyond its exit.
@@ -138,8 +140,15 @@ package final class ServerProcess: Sendable {
 /// Makes a background event loop rest between two ticks, for as long as the budget says.
 private struct LoopPacer: NIOEventLoopMetricsDelegate {
     let processor: ProcessorShare
+    let fetchesObjects: Bool
 
-    func processedTick(info: NIOEventLoopTickInfo) { processor.paceLoop() }
+    func makeGroup(threads: Int) -> MultiThreadedEventLoopGroup {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: threads, metricsDelegate: self)
+        for eventLoop in group.makeIterator() { eventLoop.execute(EventLoopThread.mark) }
+        return group
+    }
+
+    func processedTick(info: NIOEventLoopTickInfo) { processor.paceLoop(fetchesObjects: fetchesObjects) }
 }
 
 /// Set once, from the thread that waits for signals.

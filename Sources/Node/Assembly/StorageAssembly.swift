@@ -62,8 +62,8 @@ package final class StorageAssembly: Sendable {
         services = StorageServices(
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
-                nodes: nodes, group: process.group, background: process.background, processor: process.processor,
-                workers: workers, clock: clock.forStore,
+                nodes: nodes, group: process.group, background: process.background, repairs: process.repairs,
+                processor: process.processor, workers: workers, clock: clock.forStore,
                 tieBreak: tieBreak, objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
                 listeners: listeners)
         ) { request, call in
