@@ -58,11 +58,14 @@ struct VersionBody {
 
     /// The MD5 of a part, by which the remote rejects a damaged transfer.
     func md5(of part: PartLayout.Part) async throws(ReplicationFailure) -> [UInt8] {
-        if let md5 = part.md5, ciphertext == nil { return md5 }
+        if let md5 = knownMD5(of: part) { return md5 }
         let digest = BodyDigest()
         try await read(part) { digest.update($0) }
         return digest.finish()
     }
+
+    /// The same, if it is known without reading the part.
+    func knownMD5(of part: PartLayout.Part) -> [UInt8]? { ciphertext == nil ? part.md5 : nil }
 
     /// For a short part.
     func bytes(of part: PartLayout.Part) async throws(ReplicationFailure) -> [UInt8] {

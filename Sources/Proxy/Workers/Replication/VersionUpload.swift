@@ -76,11 +76,13 @@ struct VersionUpload {
         guard bucket.isOpen() else { throw RemoteBucket.closed }
         var request = request
         request.headers += replicaHeaders(try await body.ciphertext(ofPart: index, part))
-        request.headers.append(.contentMD5(try await body.md5(of: part)))
         // A stream passes between the event loop and the HTTP client's thread several times. Only a stream is paced.
         if streams == nil, bucket.remote.rateLimit == nil {
-            request.body = .bytes(try await body.bytes(of: part))
+            let bytes = try await body.bytes(of: part)
+            request.headers.append(.contentMD5(body.knownMD5(of: part) ?? BodyDigest.md5(bytes)))
+            request.body = .bytes(bytes)
         } else {
+            request.headers.append(.contentMD5(try await body.md5(of: part)))
             request.body = .stream(length: Int64(part.range.count), open: body.stream(part.range))
         }
         return try await bucket.send(request)
