@@ -17,6 +17,22 @@ import Testing
 
     private func tags(_ text: String) throws -> TagSet { try TagSet(query: Array(text.utf8)) }
 
+    @Test func rulesSayWhereAndWhenToLook() throws {
+        let rules = try rules(
+            "<Prefix>a/b</Prefix><Status>Enabled</Status><Expiration><Days>2</Days></Expiration>",
+            "<Prefix>a/</Prefix><Status>Enabled</Status><Expiration><Days>9</Days></Expiration>",
+            "<Prefix>v</Prefix><Status>Enabled</Status>"
+                + "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>",
+            "<Prefix/><Status>Disabled</Status><Expiration><Days>1</Days></Expiration>")
+        #expect(rules.prefixes(of: .objects) == [Array("a/".utf8)])
+        #expect(rules.prefixes(of: .versions) == [Array("a/".utf8), Array("v".utf8)])
+        #expect(rules.prefixes(of: .uploads).isEmpty)
+        #expect(rules.nextDate(for: item("a/b"), after: 0) == 2 * Self.day)
+        #expect(rules.nextDate(for: item("a/b"), after: 2 * Self.day) == 9 * Self.day)
+        #expect(rules.nextDate(for: item("v"), after: 0) == .max)
+        #expect(rules.nextDate(for: item("v"), since: Self.day, after: 0) == 4 * Self.day)
+    }
+
     @Test func objectsGoAtTheMidnightAfterTheirDays() throws {
         let rules = try rules(
             "<ID>logs</ID><Prefix>logs/</Prefix><Status>Enabled</Status><Expiration><Days>2</Days></Expiration>",

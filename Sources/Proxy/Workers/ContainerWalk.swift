@@ -32,8 +32,18 @@ final class ContainerWalk: @unchecked Sendable {
     private var rests: [PathHash: Int64?] = [:]
     /// One table of each first primary whose containers rest here because it responds.
     private var holders: [UInt16: TableTarget] = [:]
+    /// The containers whose shards rest here. Their settings are on other devices, so each pass reads their heads.
+    private var parents: [PathHash: Parent] = [:]
     /// First primaries that have not responded in this pass.
     private var silent: Set<UInt16> = []
+
+    private struct Parent {
+        let container: TableTarget
+        /// Of the head that the shards' visits have seen.
+        let digest: UInt64?
+        /// The device of each.
+        var shards: [PathHash: UInt16] = [:]
+    }
 
     /// - Parameters:
     ///   - width: containers that are visited at once.
@@ -94,11 +104,10 @@ final class ContainerWalk: @unchecked Sendable {
     }
 
     /// During a visit: the next one can wait until the container's head or rows change, or until a time in seconds since
-    /// 1970. It does not wait if a failure or a denial is noted for the container, or for a shard, whose settings are on
-    /// other devices.
+    /// 1970. It does not wait if a failure or a denial is noted for the container.
     func rest(_ container: TableTarget, until time: Int64 = .max) {
-        guard container.share == nil, let known = rests[container.hash] else { return }
-        rests[container.hash] = min(known ?? time, time)
+        guard let known = rests[container.shareHash] else { return }
+        rests[container.shareHash] = min(known ?? time, time)
     }
 
     func stop() {
@@ -119,6 +128,7 @@ final class ContainerWalk: @unchecked Sendable {
         if ring !== loop.cluster.containers || control.isAwaited {
             ring = loop.cluster.containers
             holders = [:]
+            parents = [:]
             return wakeAll()
         }
         let known = holders.sorted { $0.key < $1.key }
@@ -127,6 +137,23 @@ final class ContainerWalk: @unchecked Sendable {
             holders[known[index].key] = nil
             wakeAll()
         }
+        let sharded = parents.sorted { $0.key < $1.key }.map(\.value)
+        await loop.runSteps(sharded.count, width: Self.probeWidth) { [self] index in
+            // After a failure the visits read it again, and report that.
+            let state = try? await loop.replicas.read(sharded[index].container)
+            if state == nil || state?.head?.digest != sharded[index].digest { wakeShards(of: sharded[index].container) }
+        }
+    }
+
+    private func wakeShards(of container: TableTarget) {
+        for (shard, device) in parents.removeValue(forKey: container.hash)?.shards ?? [:] {
+            schedules[device]?.set(shard, dueAt: 0)
+        }
+    }
+
+    private func watchParent(of shard: TableTarget, on device: UInt16, digest: UInt64?) {
+        if parents[shard.hash]?.digest != digest { wakeShards(of: shard) }
+        parents[shard.hash, default: Parent(container: shard, digest: digest)].shards[shard.shareHash] = device
     }
 
     private static let probeWidth = 16
@@ -206,10 +233,34 @@ final class ContainerWalk: @unchecked Sendable {
         guard await !loop.replicas.isHeld(table, before: place) else { return }
         do throws(OperationError) {
             let state = try await loop.replicas.read(container)
+            if source.feed != nil, container.share != nil {
+                watchParent(of: container, on: table.primaries[place], digest: state.head?.digest)
+            }
             if state.isLive || visitsDeleted { try await visit(container, state) } else { rest(container) }
         } catch {
             note(error, container)
         }
+    }
+
+    /// A number that changes with the rows of a worker's share; `nil` if the replicas disagree. It can miss changes that
+    /// arrive late and cancel out in the sums.
+    ///
+    /// - Parameter whole: the container's state, which stands in for a shard that is not asked.
+    func contents(of container: TableTarget, _ whole: TableState, asksShard: Bool = true) async throws(OperationError)
+        -> UInt64?
+    {
+        var state = whole
+        if let share = container.share, asksShard {
+            let own = try await loop.replicas.read(container.table(share.table, in: loop.cluster))
+            // One stripe says nothing about the others.
+            if own.head?.sharding?.stripeCount == 1 { state = own }
+        }
+        guard state.areSumsAgreed || state.isSharded else { return nil }
+        var digest = Digest64()
+        digest.add(whole.head?.value(of: "X-Versions-Enabled") ?? [])
+        for time in [whole.head?.created ?? .never, state.lastChange] { digest.add(time.rawValue) }
+        for number in [state.rows, state.bytes, state.count] { digest.add(UInt64(bitPattern: number)) }
+        return digest.value
     }
 
     /// Returns a page of the container's rows, or `nil` after a stop or a failure. A failure is noted.

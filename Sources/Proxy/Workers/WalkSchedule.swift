@@ -45,7 +45,7 @@ struct WalkSchedule {
     mutating func set(_ table: PathHash, dueAt time: Int64) {
         guard time < .max else { return }
         guard due.count < Self.maxEntries else { return reset() }
-        due[table] = time
+        due[table] = min(time, due[table] ?? time)
         earliest = min(earliest, time)
     }
 }

@@ -98,9 +98,9 @@ package final class LifecycleWorker: @unchecked Sendable {
         let today = now / dayLength
         guard let head = state.head, let text = head.storedItem(Self.item) else { return walk.rest(bucket) }
         let last = done[bucket.shareHash].flatMap { $0.rules == text && !control.isAwaited ? $0 : nil }
-        // A shard is visited in each pass, but its own table is read only once a day.
-        if bucket.share != nil, last?.checkedDay == today { return }
-        let contents = try await contents(of: bucket, state, head)
+        // A write to any shard wakes all of them, but each reads its own table only once a day.
+        if bucket.share != nil, last?.checkedDay == today { return walk.rest(bucket, until: (today + 1) * dayLength) }
+        let contents = try await walk.contents(of: bucket, state, asksShard: Self.isSelfContained(bucket, head))
         if let last, last.day <= today, now < dueTime(after: last, contents) {
             if last.nextDate >= (today + 1) * dayLength { done[bucket.shareHash]?.checkedDay = today }
             return walk.rest(bucket, until: dueTime(after: last, contents))
@@ -143,26 +143,10 @@ package final class LifecycleWorker: @unchecked Sendable {
         return contents != nil && contents == run.contents ? max(nextDay, run.nextDate) : nextDay
     }
 
-    /// A number that changes with the rows that a run depends on, and with the bucket's versioning.
-    private func contents(of bucket: TableTarget, _ whole: TableState, _ head: TableHead) async throws(OperationError)
-        -> UInt64?
-    {
-        var state = whole
-        let versioning = head.value(of: "X-Versions-Enabled")
-        // A key's versions can reach into the next shard, and with suspended versioning its newest is in any.
-        let isSelfContained =
-            versioning == nil || Versioning(head) == .kept && LifecycleRun.range(of: bucket) == bucket.shareRange
-        if let share = bucket.share, isSelfContained {
-            let own = try await walk.loop.replicas.read(bucket.table(share.table, in: walk.loop.cluster))
-            // One stripe says nothing about the others.
-            if own.head?.sharding?.stripeCount == 1 { state = own }
-        }
-        guard state.areSumsAgreed || state.isSharded else { return nil }
-        var digest = Digest64()
-        digest.add(versioning ?? [])
-        for number in [head.created.rawValue, state.lastChange.rawValue] { digest.add(number) }
-        for number in [state.rows, state.bytes, state.count] { digest.add(UInt64(bitPattern: number)) }
-        return digest.value
+    /// A key's versions can reach into the next shard, and with suspended versioning its newest is in any.
+    private static func isSelfContained(_ shard: TableTarget, _ head: TableHead) -> Bool {
+        head.value(of: "X-Versions-Enabled") == nil
+            || Versioning(head) == .kept && LifecycleRun.range(of: shard) == shard.shareRange
     }
 
     private func remember(_ denial: RuleDenial?, in bucket: TableTarget, rules: [UInt8], began: NIODeadline) {

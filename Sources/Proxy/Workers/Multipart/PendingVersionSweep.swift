@@ -9,8 +9,8 @@ import StorageWire
 /// event loop.
 final class PendingVersionSweep {
     private let walk: ContainerWalk
-    /// The day of a bucket's last sweep, and the last change that needs no other.
-    private var swept: [PathHash: (day: Int64, change: Timestamp)] = [:]
+    /// The day of a bucket's last sweep, and the bucket's last change and the contents that need no other.
+    private var swept: [PathHash: (day: Int64, change: Timestamp, contents: UInt64?)] = [:]
     /// By bucket, the stored name of a locked version whose copies could not be completed.
     private var unprotected: [PathHash: [UInt8]] = [:]
 
@@ -23,10 +23,10 @@ final class PendingVersionSweep {
 
     init(_ walk: ContainerWalk) { self.walk = walk }
 
-    func visit(_ bucket: TableTarget, _ state: TableState) async {
+    func visit(_ bucket: TableTarget, _ state: TableState) async throws(OperationError) {
         if let head = state.head {
             await recheckUnprotected(in: bucket, head)
-            await sweepIfDue(bucket, head, lastChange: state.lastChange)
+            try await sweepIfDue(bucket, head, state)
         }
         if let last = swept[bucket.shareHash], last.change != state.lastChange {
             walk.rest(bucket, until: (last.day + 1) * 86_400)
@@ -52,13 +52,17 @@ final class PendingVersionSweep {
         }
     }
 
-    private func sweepIfDue(_ bucket: TableTarget, _ head: TableHead, lastChange: Timestamp) async {
+    private func sweepIfDue(_ bucket: TableTarget, _ head: TableHead, _ state: TableState) async throws(OperationError) {
+        let lastChange = state.lastChange
         let day = loop.timestamps.trustedSeconds / 86_400
         guard head.value(of: "X-Versions-Enabled") != nil else { return }
         if let last = swept[bucket.shareHash], last.day == day || last.change == lastChange { return }
-        let isClean = await sweep(bucket, ContainerFacts(of: bucket.hash, head: head))
+        // The change may have been in another shard.
+        let contents = try await walk.contents(of: bucket, state)
+        var isClean = contents != nil && contents == swept[bucket.shareHash]?.contents
+        if !isClean { isClean = await sweep(bucket, ContainerFacts(of: bucket.hash, head: head)) }
         if swept.count >= Self.maxRemembered { swept.removeAll() }
-        swept[bucket.shareHash] = (day, isClean ? lastChange : .never)
+        swept[bucket.shareHash] = isClean ? (day, lastChange, contents) : (day, .never, nil)
     }
 
     /// Returns whether nothing is left to do, as do the two steps below.

@@ -44,7 +44,7 @@ package final class UploadSweeper: @unchecked Sendable {
             let versions = PendingVersionSweep(walk)
             walk.start { [self] (bucket, state) async throws(OperationError) in
                 guard state.isLive else { return try await LateWriteSweep(walk: walk, bucket: bucket).run() }
-                await versions.visit(bucket, state)
+                try await versions.visit(bucket, state)
                 await sweepPartsIfDue(bucket, state)
                 walk.rest(bucket, until: swept[bucket.shareHash]?.change == state.lastChange ? .max : 0)
             }
