@@ -23,13 +23,12 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> ContainerSync {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) {
-            containers.containers(on: $0, from: $1, withItem: TableHead.syncTo, limit: 64, eventLoop: eventLoop)
-                .map(surroundings.withoutSuspended)
+        let source = TableSource(following: containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withItem: TableHead.syncTo, limit: $2, eventLoop: eventLoop)
         }
         return ContainerSync(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: surroundings.timestamps, source: source)
+            timestamps: surroundings.timestamps, source: source, isSuspended: surroundings.isSuspended)
     }
 
     static func sweeper(
@@ -89,14 +88,14 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> ReplicationWorker {
         let eventLoop = surroundings.group.next()
-        let source = TableSource(containers, rings, surroundings) {
+        let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: 64, eventLoop: eventLoop
-            ).map(surroundings.withoutSuspended)
+                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: $2, eventLoop: eventLoop)
         }
         return ReplicationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source)
+            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source,
+            isSuspended: surroundings.isSuspended)
     }
 
     static func rules(
@@ -162,12 +161,6 @@ extension StorageServices {
 
 extension StorageServices.Surroundings {
     fileprivate var timestamps: TimestampSource { TimestampSource(tieBreak: tieBreak, clock: clock) }
-
-    @Sendable fileprivate func withoutSuspended(_ page: (tables: [TableHead], next: PathHash?)) -> (
-        tables: [TableHead], next: PathHash?
-    ) {
-        (page.tables.filter { !isSuspended($0.account) }, page.next)
-    }
 }
 
 extension TableSource {

@@ -198,9 +198,9 @@ private final class Bucket: @unchecked Sendable {
     }
 
     private func names() async throws -> [[UInt8]] {
-        try await proxy.onLoop { [table] loop in
-            try await loop.replicas.page(table, after: [], limit: 100).rows.map(\.name)
-        }
+        let table = table
+        let page = try await proxy.onLoop { loop in try await loop.replicas.page(table, after: [], limit: 100) }
+        return page.rows.map(\.name)
     }
 
     func keys() async throws -> [String] { try await names().filter { $0.first != 0 }.map(\.text) }

@@ -52,7 +52,8 @@ final class PendingVersionSweep {
         }
     }
 
-    private func sweepIfDue(_ bucket: TableTarget, _ head: TableHead, _ state: TableState) async throws(OperationError) {
+    private func sweepIfDue(_ bucket: TableTarget, _ head: TableHead, _ state: TableState) async throws(OperationError)
+    {
         let lastChange = state.lastChange
         let day = loop.timestamps.trustedSeconds / 86_400
         guard head.value(of: "X-Versions-Enabled") != nil else { return }
