@@ -6,8 +6,8 @@ package final class ResponseOutput: @unchecked Sendable {
     // Unchecked: the variables are used only on the exchange's event loop.
 
     package let exchange: HTTPExchange
-    /// Called when the client has caught up with what it is sent, or has gone.
-    package var onChange: (() -> Void)?
+    /// Says whether to go on writing: not while the client is behind or gone, or the loop serves other connections.
+    package var onChange: ((_ isWritable: Bool) -> Void)?
     package private(set) var isGone = false
     private let gate = Gate(isOpen: true)
 
@@ -24,14 +24,14 @@ package final class ResponseOutput: @unchecked Sendable {
         }
     }
 
-    func becameWritable() {
-        gate.openWide()
-        onChange?()
+    func writabilityChanged(_ isWritable: Bool) {
+        if isWritable { gate.openWide() }
+        onChange?(isWritable)
     }
 
     func disconnected() {
         isGone = true
         gate.end(Self.gone)
-        onChange?()
+        onChange?(false)
     }
 }

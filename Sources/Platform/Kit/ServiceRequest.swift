@@ -122,7 +122,7 @@ final class ServiceRequest: HTTPRequestHandler {
         bytes = []
     }
 
-    func writabilityChanged(_ writable: Bool) { if writable { output.becameWritable() } }
+    func writabilityChanged(_ writable: Bool) { output.writabilityChanged(writable) }
 
     func disconnected(_ reason: DisconnectReason) {
         isOver = true

@@ -42,7 +42,10 @@ final class DirectDownload: CachedBytesOutlet, @unchecked Sendable {
         guard let object, object.reply.body == nil, !output.isGone else { return end() }
         transfer = object.stream(
             range, outlet: self, onChunk: { [self] in write($0) }, onEnd: { [self] _ in end() })
-        output.onChange = { [self] in output.isGone ? end() : transfer?.resume() }
+        output.onChange = { [self] isWritable in
+            guard !output.isGone else { return end() }
+            if isWritable { transfer?.resume() } else { transfer?.pause() }
+        }
         transfer?.resume()
     }
 
