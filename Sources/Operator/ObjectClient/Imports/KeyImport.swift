@@ -78,7 +78,7 @@ struct KeyImport {
         var transfer = pass.copier.version(version.original, as: version.id.text)
         transfer.marked = VersionImport.Marked(
             origin: origin, flags: pass.flags, condition: condition, progress: pass.progress,
-            countsTags: pass.source.isMinIO)
+            countsTags: pass.source.isMinIO, isUnlisted: version.copy == nil)
         return transfer
     }
 

@@ -34,6 +34,8 @@ struct VersionImport: Sendable {
         let progress: ImportProgress
         /// Whether the source's responses say if an object has tags.
         var countsTags = false
+        /// Whether the listing here lacks the version, so that its bytes will be needed.
+        var isUnlisted = false
     }
 
     /// What the source says about the version. A small one comes with its bytes.
@@ -184,7 +186,7 @@ struct VersionImport: Sendable {
     // MARK: The bytes
 
     private func readOriginal() throws -> Original {
-        guard marked != nil, entry.size <= Self.smallSize else {
+        guard marked?.isUnlisted == true, entry.size <= Self.smallSize else {
             return Original(head: try recovered?.head ?? source.head(entry))
         }
         var head: ObjectHead?
