@@ -5,6 +5,7 @@ import SQL
 import Synchronization
 import TestDatabases
 import Testing
+import Throttling
 
 @testable import Identity
 @testable import Monitoring
@@ -15,6 +16,8 @@ private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 /// A clock that moves on at every reading, so that nothing waits for the next second.
 private final class Seconds: Sendable {
     private let milliseconds = Atomic<Int64>(1_700_000_000_000)
+    /// Runs once, when a password has been read and is about to be checked.
+    let beforeCheck = Mutex<(@Sendable () -> Void)?>(nil)
 
     var now: Int64 { milliseconds.add(20, ordering: .relaxed).newValue / 1000 }
 
@@ -38,10 +41,14 @@ private final class Seconds: Sendable {
         let (key, seconds) = (ClusterKey(secret: [1]), clock)
         users = try UserDirectory(
             store: UserStore(path: directory + "/users", clusterKey: key), clusterKey: key, now: 0)
+        let signIns = SignInThrottle {
+            seconds.beforeCheck.withLock { $0.take() }?()
+            return Double(seconds.now)
+        }
         identity = try IdentityService(
             path: database.path, keys: try FernetKeys(directory: "\(directory)/keys"),
             secrets: try FernetKeys(directory: "\(directory)/secrets"), ask: { _ in throw Fault.ending },
-            storeUsers: users, now: { seconds.now })
+            storeUsers: users, signIns: signIns, now: { seconds.now })
         api = LocalService(identity.service) { _ in }
         try identity.bootstrap(password: "admin's", places: [])
         users.trust(identity.tokens)
@@ -166,6 +173,34 @@ private final class Seconds: Sendable {
         while try !identity.hashes.encryptPlain(in: identity.database) {}
         #expect(try !stored().contains("scrypt") && identity.hashes.isRight("old", for: stored()))
         #expect(try !identity.hashes.isRight("new", for: stored()) && !identity.hashes.isRight("", for: nil))
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func aHashThatIsEncryptedWhileItIsCheckedStillCounts(changesPassword: Bool, isReplaced: Bool) throws {
+        let id = try ask("POST", ["users"], ["user": ["name": "carl"]])?["user"]?["id"]?.string ?? ""
+        let (database, hashes) = (identity.database, identity.hashes)
+        let store: @Sendable (String) throws -> Void = { password in
+            let plain = try Password.hash(password, cost: 8)
+            _ = try database.write {
+                try $0.run("UPDATE user SET password = ? WHERE id = ?", [.text(plain), .text(id)])
+            }
+        }
+        try store("old")
+        clock.beforeCheck.withLock {
+            $0 = {
+                #expect(throws: Never.self) {
+                    if isReplaced { try store("other") }
+                    while try !hashes.encryptPlain(in: database) {}
+                }
+            }
+        }
+        let proof: JSONValue = ["methods": ["password"], "password": ["user": ["id": .string(id), "password": "old"]]]
+        let change: JSONValue = ["user": ["original_password": "old", "password": "new"]]
+        let reply = try? api.sendWithoutToken(
+            "POST", changesPassword ? ["v3", "users", id, "password"] : ["v3", "auth", "tokens"],
+            body: changesPassword ? change : ["auth": ["identity": proof, "scope": "unscoped"]], from: nil)
+        #expect(clock.beforeCheck.withLock { $0 == nil })
+        #expect((reply == nil) == isReplaced)
     }
 
     @Test func aDeletedUsersLinkKeysEnd() throws {

@@ -315,9 +315,8 @@ struct Authentication: Sendable {
 
     /// Somebody may have changed the password, or revoked the token, while it was looked at.
     private func isStillTrue(_ proof: Proof, _ rows: SQLConnection, now: Int64) throws -> Bool {
-        if let password = proof.password {
-            let present = try rows.row("SELECT password FROM user WHERE id = ?", [.text(proof.user)])
-            guard present?.text("password") == password else { return false }
+        if let password = proof.password, try passwords.hashes.user(proof.user, stillWith: password, rows) == nil {
+            return false
         }
         guard let token = proof.source, let text = proof.sourceText else { return true }
         return try known.facts(of: text, revision: database.revision, now: now) {

@@ -30,10 +30,18 @@ struct PasswordHashes: Sendable {
     }
 
     func isRight(_ password: String, for stored: String?) -> Bool {
-        let opened = stored.flatMap { keys.open($0.utf8, now: now()) }.map {
-            String(decoding: $0.message, as: UTF8.self)
-        }
-        return Password.isRight(password, for: opened ?? stored ?? Self.nobody ?? "") && stored != nil
+        Password.isRight(password, for: stored.map(plain) ?? Self.nobody ?? "") && stored != nil
+    }
+
+    /// A user's id and password, if that is still the one that was read earlier. Its hash may have been encrypted since.
+    func user(_ id: String, stillWith earlier: String?, _ rows: SQLConnection) throws -> SQLRow? {
+        let row = try rows.row("SELECT id, password FROM user WHERE id = ?", [.text(id)])
+        guard let present = row?.text("password") else { return nil }
+        return present == earlier || plain(present) == earlier ? row : nil
+    }
+
+    private func plain(_ stored: String) -> String {
+        keys.open(stored.utf8, now: now()).map { String(decoding: $0.message, as: UTF8.self) } ?? stored
     }
 
     /// Encrypts some of the hashes that an earlier release has stored, and returns whether none is left.

@@ -154,14 +154,13 @@ struct People: Sendable {
         let hash = try Self.hash(new, passwords.hashes)
         try passwords.expectNew(new.string ?? "", known)
         return try database.write(locking: ["user \(call["id"])"]) { rows in
-            // Nobody else has changed it meanwhile.
-            let changed = try rows.run(
-                """
-                UPDATE user SET password = ?1, tokens_since = ?2 + 1, password_set = ?2, is_own = 1
-                WHERE id = ?3 AND password = ?4
-                """, [.text(hash), .integer(now()), .text(call["id"]), known["password"]])
-            guard changed == 1 else { throw Fault.unauthorized }
-            try Passwords.remember(known, now: now(), rows)
+            guard let present = try passwords.hashes.user(call["id"], stillWith: known.text("password"), rows) else {
+                throw Fault.unauthorized
+            }
+            try rows.run(
+                "UPDATE user SET password = ?1, tokens_since = ?2 + 1, password_set = ?2, is_own = 1 WHERE id = ?3",
+                [.text(hash), .integer(now()), .text(call["id"])])
+            try Passwords.remember(present, now: now(), rows)
             return .done
         }
     }
