@@ -44,6 +44,8 @@ class Broker:
             "RABBITMQ_ENABLED_PLUGINS_FILE": str(home / "plugins"),
             "RABBITMQ_CONFIG_FILE": str(home / "rabbitmq.conf"),
         }
+        # Under systemd, it would report to the service manager of the tests, and end if it cannot.
+        self.environment.pop("NOTIFY_SOCKET", None)
         self.processes = []
         # From then on it has written down the durable queues: it says that it has them a moment before.
         self.settled = 0
