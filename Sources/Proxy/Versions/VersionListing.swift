@@ -22,7 +22,7 @@ package struct VersionListing {
 
         fileprivate var entries: [Entry] = []
         /// Others follow behind the last one.
-        fileprivate var isPartial: Bool
+        var isPartial: Bool
 
         /// Of what is listed under the names that clients gave.
         package init(names: [ListingEntry], isPartial: Bool) {
