@@ -78,7 +78,7 @@ struct LostListingTests {
             case .outdatedLayout: [directory(Self.split), shard(10), shard(11, stage: .retired), shard(12)]
             case .splitSource:
                 [
-                    directory(Self.split.compacted.splitting(1, at: [Array("x".utf8)], into: [12, 13])), shard(10),
+                    directory(Self.split.compacted.splitting(1, at: [Array("x".utf8)], into: [[12], [13]])), shard(10),
                     ShardState(table: 12), ShardState(table: 13),
                 ]
             }
