@@ -56,7 +56,7 @@ class ImportRequestTests(CommandTestCase):
         damaged = []
 
         def damage_once(request):
-            if request.command != "GET" or not request.path.endswith("/small") or damaged:
+            if request.command != "GET" or not request.path.partition("?")[0].endswith("/small") or damaged:
                 return None
             damaged.append(request)
             return request.forward()._replace(body=bytes(4096))
