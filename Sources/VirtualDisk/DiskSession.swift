@@ -138,6 +138,11 @@ package final class DiskSession {
         let batches = isIdle || pieces.isEmpty ? [] : disk.update { $0.map }.batches.all.map(\.batch)
         let small = Set(batches.filter { $0.size <= limits.smallBatchBytes }.map(\.id))
         while let first = pieces.popFirst() {
+            // The disk is no longer idle. A later round finds these pieces again.
+            if isIdle, disk.isScanning {
+                let rest = isOptional ? [first] + pieces : []
+                return disk.update { log in for piece in rest { log.scattered.noteWrite(at: piece.range.lowerBound) } }
+            }
             var group = [first]
             var bytes = first.range.count
             // Small batches come from a client that flushes often.

@@ -115,6 +115,30 @@ import Testing
         #expect(copied == [0, 160 * Self.block])
     }
 
+    @Test mutating func gatheringStopsForAPassThatBeginsMeanwhile() throws {
+        try age()
+        try session.close()
+        var limits = DiskLimits()
+        limits.batchBytes = 64 << 10
+        let next = try DiskLibrary(store: store, limits: limits).attach("disk")
+        _ = try readWhole(next)
+        let (before, writes) = (next.disk.update { $0.sealedBytes }, store.writeCount)
+        store.beforeRequest = { [store] in
+            guard store.writeCount > writes else { return }
+            store.beforeRequest = {}
+            store.isDelaying = true
+            next.disk.read(0..<Int64(Self.size)) { _ in }
+            store.isDelaying = false
+        }
+        #expect(try next.maintain())
+        let copied = next.disk.update { $0.sealedBytes } - before
+        #expect(copied > 0 && copied <= 2 * limits.batchBytes, "\(copied)")
+        while !store.delayed.isEmpty { store.delayed.removeFirst()() }
+        try next.settle()
+        let count = try readWhole(next)
+        #expect(count <= 30, "\(count)")
+    }
+
     @Test mutating func anIdleDiskGathersItsSmallWritesAndCopiesNothingElse() throws {
         try age()
         let before = session.disk.update { $0.sealedBytes }
