@@ -128,16 +128,21 @@ package struct SealedBox: Sendable {
     private func seal(_ message: [UInt8], context: [UInt8], nonce: [UInt8]) throws(CryptographyError) -> [UInt8] {
         guard let cipher = EVP_CIPHER_CTX_new() else { throw .sealingFailed }
         defer { EVP_CIPHER_CTX_free(cipher) }
-        var output = [UInt8](repeating: 0, count: message.count)
+        // One allocation, because a backup encrypts a MiB at a time on several threads.
+        var output = [UInt8](repeating: 0, count: nonce.count + message.count + Self.tagLength)
         var tag = [UInt8](repeating: 0, count: Self.tagLength)
         var length: Int32 = 0
         guard EVP_EncryptInit_ex2(cipher, EVP_aes_256_gcm(), key, nonce, nil) == 1,
             EVP_EncryptUpdate(cipher, nil, &length, context, Int32(context.count)) == 1,
-            EVP_EncryptUpdate(cipher, &output, &length, message, Int32(message.count)) == 1,
+            output.withUnsafeMutableBufferPointer({
+                EVP_EncryptUpdate(cipher, $0.baseAddress?.advanced(by: nonce.count), &length, message, Int32(message.count))
+            }) == 1,
             EVP_EncryptFinal_ex(cipher, &tag, &length) == 1,
             EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_AEAD_GET_TAG, Int32(Self.tagLength), &tag) == 1
         else { throw .sealingFailed }
-        return nonce + output + tag
+        output.replaceSubrange(..<nonce.count, with: nonce)
+        output.replaceSubrange((output.count - tag.count)..., with: tag)
+        return output
     }
 
     package func open(_ sealed: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
