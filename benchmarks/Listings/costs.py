@@ -109,9 +109,10 @@ def measure(store: Store, folders: int, names: int, rounds: int, pages: int) -> 
     for bucket in "keys", "versions":
         store.fill(bucket, [f"photos/{n:08d}.jpg" for n in range(PAGE + 10)])
     store.fill("folders", [f"day-{n % folders:04d}/x{n:08d}" for n in range(folders * names)])
-    keys, versions, alone, beside = [], [], [], []
+    keys, current, versions, alone, beside = [], [], [], [], []
     for _ in range(rounds):
         keys.append(store.pages(pages, "list_objects_v2", "Contents", PAGE, Bucket="keys")[1])
+        current.append(store.pages(pages, "list_objects_v2", "Contents", PAGE, Bucket="versions")[1])
         versions.append(store.pages(pages, "list_object_versions", "Version", PAGE, Bucket="versions")[1])
     for _ in range(rounds):
         # Both sides have the same load on the node.
@@ -120,7 +121,8 @@ def measure(store: Store, folders: int, names: int, rounds: int, pages: int) -> 
                 page = store.pages(pages, "list_objects_v2", "CommonPrefixes", folders, Bucket="folders", Delimiter="/")
             results.append(page[0])
     for title, base, other in (
-        (f"CPU time of {PAGE:,} keys, and of as many versions", keys, versions),
+        (f"CPU time of {PAGE:,} unversioned keys, and of as many versions", keys, versions),
+        (f"CPU time of {PAGE:,} keys of a versioned bucket, and of their versions", current, versions),
         (f"Latency of {folders:,} folders with writers in another bucket, and in the folders", alone, beside),
     ):
         first, second = statistics.median(base), statistics.median(other)

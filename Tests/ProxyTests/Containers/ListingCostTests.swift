@@ -105,7 +105,7 @@ import Testing
                 #expect(body.contains("<Key>apple<") && body.contains("<Key>pear<"), "\(body)")
             }
             // The bucket's settings are read once for each lease.
-            let reads = traffic.take().requests[table.hash, default: 0] / 3
+            let reads = traffic.take().reads(of: table.hash)
             #expect(reads <= 5, "\(reads) reads of the first table for 20 pages")
         }
     }
@@ -124,7 +124,7 @@ import Testing
                 for try await status in group { #expect(status == 404) }
             }
             cluster.heal()
-            let reads = traffic.take().requests[table.hash, default: 0] / 3
+            let reads = traffic.take().reads(of: table.hash)
             #expect((1...5).contains(reads), "\(reads) reads of the settings for 20 requests")
         }
     }

@@ -53,7 +53,7 @@ import Testing
         let bucket = try await facts(of: cluster)
         let traffic = await cluster.countTableReads()
         #expect(await check(300, in: bucket, cluster, QuotaCommits()) == nil)
-        let reads = traffic.take().requests[subject == .account ? account.hash : bucket.hash, default: 0] / 3
+        let reads = traffic.take().reads(of: subject == .account ? account.hash : bucket.hash)
         #expect((subject == .table ? 300...340 : 1...40).contains(reads), "\(reads) reads for 300 uploads")
         try await cluster.stop()
     }

@@ -9,10 +9,13 @@ import Testing
 /// Counts what a proxy reads of tables.
 final class TableTraffic: NodeDirectory {
     struct Counts {
-        /// Requests for the state or a page of each table, to all its replicas together.
-        var requests: [PathHash: Int] = [:]
+        /// Requests for the state or a page of a table, to each of its replicas.
+        var requests: [TableAddress: Int] = [:]
         var listedBytes = 0
         var requestsForEvidence = 0
+
+        /// The requests to a table's busiest replica. A read need not ask all of them.
+        func reads(of table: PathHash) -> Int { requests.filter { $0.key.hash == table }.values.max() ?? 0 }
     }
 
     private let nodes: any NodeDirectory
@@ -44,10 +47,10 @@ final class TableTraffic: NodeDirectory {
         ) -> any StorageCall {
             var receiver = receiver
             if case .readTable(let table) = request {
-                traffic.counts.withLock { $0.requests[table.hash, default: 0] += 1 }
+                traffic.counts.withLock { $0.requests[table, default: 0] += 1 }
             } else if case .listTable(let list) = request {
                 traffic.counts.withLock {
-                    $0.requests[list.table.hash, default: 0] += 1
+                    $0.requests[list.table, default: 0] += 1
                     if list.includesEvidence { $0.requestsForEvidence += 1 }
                 }
                 receiver = Receiver(receiver, traffic)
