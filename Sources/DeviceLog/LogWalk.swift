@@ -10,8 +10,8 @@ package struct LogWalk {
 
     /// What a hard disk reads in the time of one seek.
     private static let bytesPerSeek: Int64 = 1_600_000
-    /// A page ends after so many bytes of wanted records, which the page cache still has when they are fetched, or of log.
-    private static let pageBytes: (wanted: UInt32, passed: UInt32) = (4 << 20, 32 << 20)
+    /// A page ends after so many bytes of log.
+    private static let pageBytes: UInt32 = 32 << 20
     /// After a longer record only one page is read, since the next one is probably long too, and may not be wanted.
     private static let longRecord: UInt32 = 16 << 10
     /// So many bytes are read at once instead while clients move the disk's head away between any two reads, or while
@@ -33,9 +33,12 @@ package struct LogWalk {
     /// The next current puts from a position on, and where to continue; `nil` at the end. Compaction may move some out
     /// of the way, so this only speeds up a comparison. Blocks.
     ///
-    /// - Parameter walker: tells this walk from others.
+    /// - Parameters:
+    ///   - maxBytes: of wanted records, which the page cache must still have when they are fetched.
+    ///   - walker: tells this walk from others.
     package func page(
-        from start: LogPosition, limit: Int, walker: Int = 0, isWanted: (PathHash) -> Bool
+        from start: LogPosition, limit: Int, maxBytes: UInt32 = 4 << 20, walker: Int = 0,
+        isWanted: (PathHash) -> Bool
     ) throws(DeviceLogError) -> (found: [(hash: PathHash, timestamp: UInt64)], next: LogPosition?) {
         let segments = log.catalog.memory.withLock { $0.liveBytes.filter { $0.value > 0 }.keys }
         guard let segment = segments.filter({ $0 >= start.segment }).min() else { return ([], nil) }
@@ -57,8 +60,8 @@ package struct LogWalk {
                     isShared ? .max : shortBytes < Self.longRecord ? directAlignment : Self.shortRecordsRead
                 },
                 windowSize: Self.sharedRead)
-            while found.count < limit, wantedBytes < Self.pageBytes.wanted,
-                scanner.offset - first < Self.pageBytes.passed
+            while found.count < limit, wantedBytes < maxBytes,
+                scanner.offset - first < Self.pageBytes
             {
                 let hasSought = log.scheduler.timer(Self.seekTime)
                 guard case .record(let header) = try scanner.next() else { return (found, following) }

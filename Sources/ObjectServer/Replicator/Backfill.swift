@@ -208,8 +208,11 @@ extension WalkQuery {
     /// Blocks.
     fileprivate func reply(from log: DeviceLog) throws -> ReplicationReply {
         let wanted = Set(partitions)
+        // All holders of fragments seek a few times for each page.
+        let maxBytes: UInt32 = Fragment.isSpace(policy) ? 6 << 20 : 4 << 20
         let (found, next) = try LogWalk(log, policy: policy).page(
-            from: LogPosition(rawValue: position), limit: VersionQuery.maximumLimit, walker: wanted.hashValue
+            from: LogPosition(rawValue: position), limit: VersionQuery.maximumLimit, maxBytes: maxBytes,
+            walker: wanted.hashValue
         ) { wanted.contains(UInt32(truncatingIfNeeded: $0.partition(partPower: Int(partPower)))) }
         let versions = found.map {
             ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live)
