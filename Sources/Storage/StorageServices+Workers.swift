@@ -148,10 +148,11 @@ extension StorageServices {
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> ShardWorker {
         let eventLoop = surroundings.group.next()
+        let limits = times.shards
+        let candidates = ShardCandidates(
+            containers, withMoreRowsThan: limits.firstRows, orRate: limits.busyRate, over: limits.interval)
         let source = TableSource(containers, rings, surroundings) {
-            containers.containers(
-                on: $0, from: $1, withMoreRowsThan: times.shards.firstRows, orRate: times.shards.busyRate,
-                over: times.shards.interval, limit: 64, eventLoop: eventLoop)
+            candidates.page(on: $0, from: $1, limit: 64, eventLoop: eventLoop)
         }
         return ShardWorker(
             eventLoop: eventLoop, workers: surroundings.workers, limits: times.shards,

@@ -49,8 +49,8 @@ struct IdlePassTests {
         let pages = [
             server.containers(on: 0, from: first, withItem: Self.item, byShard: true, limit: 9, eventLoop: loop),
             server.containers(on: 0, from: first, withNamesIn: [0], limit: 9, eventLoop: loop),
-            server.containers(
-                on: 0, from: first, withMoreRowsThan: 2, orRate: .max, over: .hours(1), limit: 9, eventLoop: loop),
+            ShardCandidates(server, withMoreRowsThan: 2, orRate: .max, over: .hours(1))
+                .page(on: 0, from: first, limit: 9, eventLoop: loop),
             server.deletedAccounts(on: 0, from: first, limit: 9, eventLoop: loop),
         ]
         return try await EventLoopFuture.whenAllSucceed(pages, on: loop).get().map { $0.tables.flatMap(\.account) }

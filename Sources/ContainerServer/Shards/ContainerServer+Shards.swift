@@ -1,6 +1,6 @@
 import DeviceLog
 package import NIOCore
-package import Ring
+import Ring
 package import StorageWire
 import Synchronization
 
@@ -103,35 +103,6 @@ extension ContainerServer {
                 return eventLoop.makeSucceededFuture(.stored(rowStored: true))
             }
         }
-    }
-
-    /// A page of the containers on a device that have more rows than `rows`, or have been sharded. The first page also
-    /// has those that take `busyRate` writes a second.
-    ///
-    /// - Parameter window: the shortest time over which writes are counted. These calls end each count.
-    package func containers(
-        on device: UInt16, from first: PathHash, withMoreRowsThan rows: Int64, orRate busyRate: Int64,
-        over window: TimeAmount, limit: Int, eventLoop: any EventLoop
-    ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
-        let containers = HeadSelection("sharded, or over \(rows) rows") { info, stats in
-            guard stats.total.rows > rows || ShardState.isIn(info), let head = try? TableHead(decoding: info),
-                head.sharding?.table ?? ShardLayout.root == ShardLayout.root
-            else { return nil }
-            return head
-        }
-        let page = containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
-        guard first == HashRange.all.first, let log = devices[device] else { return page }
-        writeRates.update(from: changes, at: eventLoop.now, window: window)
-        let busy = writeRates.tables(on: device, withRate: busyRate, limit: limit)
-        guard !busy.isEmpty else { return page }
-        let small = log.workers.run(on: eventLoop) {
-            try busy.compactMap { table -> TableHead? in
-                let (info, stats) = try log.tableInfo(table.key)
-                guard stats.total.rows <= rows, !ShardState.isIn(info) else { return nil }
-                return info.flatMap { try? TableHead(decoding: $0) }
-            }
-        }
-        return page.and(small).map { page, small in (tables: small + page.tables, next: page.next) }
     }
 }
 
