@@ -102,14 +102,15 @@ struct HotBucketTests {
         #expect(perReplica <= 2.2, seen)
     }
 
+    /// The bucket's own table is copied and evicted once, so the bound needs a load that is much larger than that.
     @Test func ascendingKeysAreNotCopiedOnThreeDevices() throws {
         let load = try Load(devices: 3, maxRows: 500)
         defer { load.end() }
         let start = load.records.reduce(0, +)
-        try load.put(0..<2_500)
+        try load.put(0..<5_000)
         load.rest(milliseconds: 2_500)
         let segments = try load.layout().segments
-        let perReplica = Double(load.records.reduce(0, +) - start) / (3 * 2_500)
+        let perReplica = Double(load.records.reduce(0, +) - start) / (3 * 5_000)
         #expect(segments.count(where: \.isClosed) >= 3 && segments.allSatisfy { $0.tables.count == 1 }, "\(segments)")
         #expect(perReplica <= 2.2, "\(perReplica) records")
         let listed = try load.cluster.insist(on: BucketCall(.list)).entries.map(\.key)
