@@ -110,6 +110,16 @@ struct ShareSteeringTests {
         #expect(steps[0] == 22_000 && steps[1] >= 430 && steps[2] >= 10 && steps[3] >= 10, "\(steps)")
     }
 
+    @Test func delaysBesideIdleWorkersAreNotHeldAgainstThem() {
+        var node = ModelledNode(workers: [], lateness: { _ in 1 })
+        for _ in 0..<25 {
+            _ = node.steering.charge(millisecond / 2, maximumRest: second, now: node.now)
+            node.now += 200 * millisecond
+            node.steering.add(.init(requests: 300, loops: .init(count: 100, late: 100)), now: node.now)
+        }
+        #expect(node.steering.limit == 2 && node.steering.isWatching && !node.steering.isWorking)
+    }
+
     @Test func theLimitSurvivesAPauseOfTheWork() {
         var node = ModelledNode(lateness: { _ in 1 })
         _ = node.run(seconds: 2)

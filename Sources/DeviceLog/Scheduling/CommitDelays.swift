@@ -66,7 +66,7 @@ struct CommitWatch {
     mutating func noteCommit() {
         guard !scheduler.isRotational, let arrival = queue.takeArrival() else { return }
         let now = Monotonic.nanoseconds()
-        guard let samples = delays.add(now - arrival, besideBackgroundWork: processor.isWatching, now: now) else {
+        guard let samples = delays.add(now - arrival, besideBackgroundWork: processor.isWorking, now: now) else {
             return
         }
         processor.add(ShareSteering.Report(disks: samples))

@@ -13,6 +13,8 @@ package final class ProcessorShare: Sendable {
     package struct Limits: Sendable {
         /// The share changes once in this time.
         var period: UInt64 = 100_000_000
+        /// Less processor time in a period, such as that of the workers' timers, counts as no background work.
+        var quietTime: UInt64 = 1_000_000
         /// With fewer small requests of clients, there is no limit.
         var busyRequestsPerSecond = 200.0
         /// The part of all cores that background work always gets, and the same while a device is out of sync.
@@ -60,8 +62,9 @@ package final class ProcessorShare: Sendable {
     private let clock: MonotonicClock
     private let state: Mutex<State>
     private let probes = PerLoop { Probe() }
-    /// A copy of `ShareSteering.isWatching`, for every request to read.
+    /// Copies of the steering's flags, for every request and every commit to read.
     private let watches = Atomic(false)
+    private let works = Atomic(false)
     private let awaited = Wakeup()
 
     package init(cores: Int, limits: Limits = Limits(), clock: MonotonicClock = .system) {
@@ -84,8 +87,9 @@ package final class ProcessorShare: Sendable {
 
     // MARK: Clients
 
-    /// Whether background work is running.
+    /// See `ShareSteering` for both.
     var isWatching: Bool { watches.load(ordering: .relaxed) }
+    var isWorking: Bool { works.load(ordering: .relaxed) }
 
     /// Declares that the calling thread is an event loop for clients. It must have claimed a `LoopSlot`.
     package func watchThisLoop() { probes.withValue { $0.servesClients = true } }
@@ -182,6 +186,7 @@ package final class ProcessorShare: Sendable {
         state.withLock { state in
             let value = body(&state)
             if isWatching != state.steering.isWatching { watches.store(state.steering.isWatching, ordering: .relaxed) }
+            if isWorking != state.steering.isWorking { works.store(state.steering.isWorking, ordering: .relaxed) }
             return value
         }
     }

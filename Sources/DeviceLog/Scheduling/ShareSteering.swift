@@ -50,6 +50,7 @@ struct ShareSteering {
     private var periodStart: UInt64 = 0
     private var seen = Report()
     private var used: UInt64 = 0
+    private var usedInLastPeriod: UInt64 = 0
     /// Whether reports are wanted. Clients are watched only while background work runs.
     private(set) var isWatching = false
 
@@ -61,6 +62,9 @@ struct ShareSteering {
 
     /// The cores that background work may use.
     var limit: Double { hasClients ? share : cores }
+
+    /// Whether background work has lately done enough to delay anybody.
+    var isWorking: Bool { isWatching && max(used, usedInLastPeriod) >= limits.quietTime }
 
     mutating func add(_ report: Report, now: UInt64) {
         guard isWatching else { return }
@@ -82,7 +86,7 @@ struct ShareSteering {
     mutating func charge(_ time: UInt64, maximumRest: UInt64, now: UInt64) -> UInt64 {
         if !isWatching {
             // Nothing is known of the time in between, so the last verdict holds for one period.
-            (isWatching, periodStart, seen, used) = (true, now, Report(), 0)
+            (isWatching, periodStart, seen, used, usedInLastPeriod) = (true, now, Report(), 0, 0)
         }
         used += time
         advance(to: now)
@@ -101,11 +105,13 @@ struct ShareSteering {
         hasClients = Double(seen.requests) * 1e9 / elapsed >= limits.busyRequestsPerSecond
         let isQueueing = hasClients && (seen.loops.isQueueing || seen.disks.isQueueing)
         // Halving a share that is not used up would change nothing.
-        let wanted = isQueueing ? min(share, Double(used) / elapsed) / 2 : share * Self.growth
+        var wanted = isQueueing ? min(share, Double(used) / elapsed) / 2 : share * Self.growth
+        // A quiet period says nothing about what clients can bear.
+        if hasClients, used < limits.quietTime { wanted = share }
         let floor = max(
             cores * (hasDeviceOutOfSync(now: now) ? limits.floorOutOfSync : limits.floor),
             Double(seen.loopTime) / elapsed * limits.floorOfClientTime)
         share = min(max(wanted, floor), cores)
-        (periodStart, seen, used) = (now, Report(), 0)
+        (periodStart, seen, usedInLastPeriod, used) = (now, Report(), used, 0)
     }
 }
