@@ -11,7 +11,7 @@ struct PartialSettlingTests {
 
     /// Twenty nodes with a device each, of which device 1 is draining.
     private static func draining(formats: FormatLevel = .current, isEventual: Bool = false) throws -> ClusterMap {
-        var builder = try RingBuilder(partPower: 9, replicas: 3, minPartHours: 1)
+        var builder = try RingBuilder(partPower: 10, replicas: 3, minPartHours: 1)
         var (nodes, devices) = ([MapNode](), [MapDevice]())
         for id in 0..<20 {
             try builder.add(RingDevice(zone: id, ip: "10.0.0.\(id)", port: 1, device: "d", weight: 100))

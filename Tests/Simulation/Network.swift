@@ -20,7 +20,8 @@ final class Network {
     /// Whether requests come more than once.
     var repeats = false
     /// Counts the requests between nodes for a table's state or rows.
-    fileprivate(set) var tableReads = (states: 0, listings: 0)
+    fileprivate(set) var stateReads: [TableAddress: Int] = [:]
+    fileprivate(set) var listings: [TableAddress: Int] = [:]
     private var links: [Way: Link] = [:]
     /// Decides the distances between the nodes.
     private let geography: UInt64
@@ -298,8 +299,8 @@ final class Peer: StorageNode, @unchecked Sendable {
             call.finish(StorageFailure(.unreachable, "the node is away"))
             return call
         }
-        if case .readTable = request { network.tableReads.states += 1 }
-        if case .listTable = request { network.tableReads.listings += 1 }
+        if case .readTable(let table) = request { network.stateReads[table, default: 0] += 1 }
+        if case .listTable(let list) = request { network.listings[list.table, default: 0] += 1 }
         call.begin(request, on: link)
         return call
     }

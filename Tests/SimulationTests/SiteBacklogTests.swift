@@ -101,7 +101,7 @@ struct SiteBacklogTests {
         let sites = try Sites(seed: 4)
         defer { sites.end() }
         var (running, mostRunning) = (0, 0)
-        let before = sites.home.network.tableReads.listings
+        let before = sites.home.bucketReads.listings
         let (prefix, serve) = try #require(sites.home.outbound.first)
         let slow: BucketCluster.Server = { [unowned sites] request, then in
             running += 1
@@ -115,7 +115,7 @@ struct SiteBacklogTests {
         try sites.upload(Self.keys)
         try sites.home.wait(for: "the requests") { mostRunning > 0 && running == 0 }
         sites.rest(seconds: 1)
-        let listings = sites.home.network.tableReads.listings - before
+        let listings = sites.home.bucketReads.listings - before
         #expect(listings < 2 * Self.keys.count, "\(listings) listings")
         #expect(mostRunning > 32, "\(mostRunning) keys at once")
         try sites.awaitBacklog(of: 0)
@@ -126,10 +126,10 @@ struct SiteBacklogTests {
         let sites = try Sites(seed: 5)
         defer { sites.end() }
         sites.rest(seconds: 70)
-        let before = sites.home.network.tableReads
+        let before = sites.home.bucketReads
         sites.rest(seconds: 20)
-        let after = sites.home.network.tableReads
-        #expect(after.listings == before.listings, "\(before) before, \(after) after")
+        let after = sites.home.bucketReads
+        #expect(after == before && before.states > 0, "\(before) before, \(after) after")
         try sites.upload(["key"])
         sites.rest(seconds: 6)
         #expect(try sites.replicas() == ["key"])

@@ -40,6 +40,8 @@ final class ReplicationLane {
     /// A listing, a check of the remote or a pause is under way.
     private var isWaiting = false
     private var running: [[UInt8]: ReplicationShare] = [:]
+    /// The shares of `running`, each once.
+    private var runningShares: [ReplicationShare] = []
     private var nextCount = NIODeadline.distantPast
     private var lastWork: NIODeadline
     private var followUntil = NIODeadline.distantPast
@@ -144,7 +146,7 @@ final class ReplicationLane {
         return through.isEmpty || !through.lexicographicallyPrecedes(key) ? shares[low - 1] : nil
     }
 
-    private var holdsLeases: Bool { running.values.allSatisfy(\.lease.isHeld) }
+    private var holdsLeases: Bool { runningShares.allSatisfy(\.lease.isHeld) }
 
     /// Ends running requests once a lease has lapsed, even if the tick that should renew it is stuck.
     private func watch() {
@@ -252,7 +254,7 @@ final class ReplicationLane {
         for share in shares {
             do {
                 try await share.lease.maintain(
-                    hasWork: share.hasWork || now < share.activeUntil || running.values.contains { $0 === share },
+                    hasWork: share.hasWork || now < share.activeUntil || share.runningKeys > 0,
                     problem: retries.problem, failed: share.failedKeys, isScanning: share.isScanning,
                     lacksKey: bucket?.lacksKey == true)
             } catch {
@@ -341,6 +343,8 @@ final class ReplicationLane {
             let rows = prefetch(from: batch.key)
             pending.removeFirst()
             running[batch.key] = share
+            if share.runningKeys == 0 { runningShares.append(share) }
+            share.runningKeys += 1
             if link.peer != nil {
                 followUntil = now + Self.followDuration
                 share.activeUntil = followUntil
@@ -463,7 +467,8 @@ final class ReplicationLane {
             // A request that the lane itself has interrupted is no failure of the remote.
             if bucket.isOpen() { fail(batch.key, error) }
         }
-        running[batch.key] = nil
+        running.removeValue(forKey: batch.key)?.runningKeys -= 1
+        runningShares.removeAll { $0.runningKeys == 0 }
         slots.release(count)
         dissolve(groups.finish(batch.entries, areSent: isSent))
         pump()

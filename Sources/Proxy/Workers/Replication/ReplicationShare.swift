@@ -11,6 +11,8 @@ final class ReplicationShare {
     var activeUntil = NIODeadline.distantPast
     /// Whether the worker's current pass has found the shard on this node.
     var isFound = true
+    /// How many of its keys are being sent.
+    var runningKeys = 0
     private var scan: BucketScan?
     private var nextScan = NIODeadline.distantPast
     /// Until then a proxy may still follow earlier rules, and leave a write out of the backlog.
