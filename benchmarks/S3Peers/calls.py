@@ -89,11 +89,12 @@ class Caller:
 
 
 def send(
-    system: System, calls: Sequence[Call], connections: int = 1, reconnects: bool = False, group: str = "X25519"
+    system: System, calls: Sequence[Call], connections: int = 1, reconnects: bool = False, group: str = "prime256v1"
 ) -> list[bytes]:
     """Returns the beginning of each response's body, or raises `RefusedError`.
 
     `group` is the key exchange of TLS. It is named because the machine's OpenSSL settings would otherwise choose it.
+    Python 3.11 cannot name X25519.
     """
     waiting: SimpleQueue[int] = SimpleQueue()
     for index in range(len(calls)):

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from functools import cache
 
 MD5, SHA256, AT_REST, TLS = "md5", "sha256", "aes-256-ctr", "aes-256-gcm"
-X25519, P384 = "ecdhx25519", "ecdhp384"
+P256, P384 = "ecdhp256", "ecdhp384"
 
 
 @cache
@@ -20,7 +20,7 @@ def microseconds(algorithms: Iterable[str], size: int) -> float:
     """For a body of `size` bytes. A key exchange stands for a server's part of a handshake."""
     seconds = 0.0
     for algorithm in algorithms:
-        if algorithm in (X25519, P384):
+        if algorithm in (P256, P384):
             # It makes a key, derives the secret, and signs.
             seconds += 2 / float(speed(algorithm)[3]) + 1 / float(speed("ecdsap256")[3])
         else:

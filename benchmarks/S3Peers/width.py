@@ -26,7 +26,7 @@ from typing import NamedTuple
 
 import floors
 from calls import RefusedError
-from floors import AT_REST, MD5, P384, SHA256, TLS, X25519
+from floors import AT_REST, MD5, P256, P384, SHA256, TLS
 from stores import BUILD, ELLIPTIC_KEY, ERASURE_CODED, PEER_PROGRAMS, STARTS, Programs, System, enter_own_network
 from workloads import MIB, Round, Workloads, encoded
 
@@ -153,7 +153,7 @@ def server_rows(sizes: Sizes) -> Iterator[Row]:
     yield Row("GET a small range, erasure-coded", lambda w: w.ranges(small, of=large), WITH_MINIO, "erasure")
     yield Row("GET medium, degraded", lambda w: w.degraded(medium, sizes), WITH_MINIO, "degraded")
     yield Row("GET large, degraded", lambda w: w.degraded(large, sizes), WITH_MINIO, "degraded")
-    yield Row("HTTPS GET, new connection, X25519", lambda w: w.handshakes(small, "X25519"), ALL, "tls", (X25519,))
+    yield Row("HTTPS GET, new connection, P-256", lambda w: w.handshakes(small, "prime256v1"), ALL, "tls", (P256,))
     yield Row("HTTPS GET, new connection, P-384", lambda w: w.handshakes(small, "secp384r1"), ALL, "tls", (P384,))
 
 
@@ -188,6 +188,15 @@ def run_round(row: Row | ClientRow, name: str, stores: dict[str, Workloads]) -> 
     return (clock() - before) / work.units * 1e6
 
 
+def warm_up(row: Row, store: Workloads) -> None:
+    """Fills the caches. SeaweedFS fails some writes while it makes a new bucket's volumes, so a peer may fail here."""
+    try:
+        row.prepare(store).run()
+    except RefusedError:
+        if store.is_ringfort:
+            raise
+
+
 def measure(row: Row | ClientRow, names: list[str], stores: dict[str, Workloads], rounds: int) -> dict[str, float]:
     """The median of each system's rounds. A system that fails is left out."""
     samples: dict[str, list[float]] = {name: [] for name in names}
@@ -195,6 +204,8 @@ def measure(row: Row | ClientRow, names: list[str], stores: dict[str, Workloads]
         first = number % len(names)
         for name in names[first:] + names[:first]:
             try:
+                if number == 0 and isinstance(row, Row):
+                    warm_up(row, stores[name])
                 if name in samples:
                     samples[name].append(run_round(row, name, stores))
             except RefusedError as error:
