@@ -7,6 +7,10 @@ extension OperatorSimulation {
     /// Sends one command, and returns whether the map has changed.
     func operate() -> Bool {
         guard !map.devices.isEmpty else { return false }
+        // Few runs would draw both the addition and the removal.
+        if map.policies.contains(where: { $0.name == "second" && !$0.isRemoved }), world.chance(0.3) {
+            return send(.removePolicy(name: "second"))
+        }
         let (device, node) = (world.pick(map.devices), world.pick(map.nodes))
         let empty = map.devices.filter { $0.state == .draining }
         switch world.pick(0..<20) {
@@ -33,10 +37,6 @@ extension OperatorSimulation {
 
     /// Changes that move little or no data.
     private func otherChange(_ device: MapDevice, _ node: MapNode) -> MapChange {
-        // Few runs would draw both the addition and the removal.
-        if map.policies.contains(where: { $0.name == "second" && !$0.isRemoved }), world.chance(0.5) {
-            return .removePolicy(name: "second")
-        }
         let changes: [MapChange] = [
             .moveNode(id: node.id, host: node.host, storagePort: node.storagePort + 1, apiPort: node.apiPort),
             .moveDevices([DeviceMove(id: device.id, from: device.path, to: device.path)]),
