@@ -47,10 +47,8 @@ package final class ContainerServer: StorageHandler {
         case .restoreTable(let restore): restoreTable(restore, call: call)
         case .deleteTable(let delete): deleteTable(delete, call: call)
         case .deleteAccount(let delete): deleteAccount(delete, call: call)
-        case .readTable(let table):
-            if !isBehind(table, needsMajority: true, call: call) { readTable(table, call: call) }
-        case .listTable(let list):
-            if !isBehind(list.table, needsMajority: true, call: call) { listTable(list, call: call) }
+        case .readTable(let table): if !isBehind(table, needsMajority: true, call: call) { readTable(table, call: call) }
+        case .listTable(let list): if !isBehind(list.table, needsMajority: true, call: call) { listTable(list, call: call) }
         case .replication(.head(let table)): readTable(table, call: call)
         case .replication(.list(let list)): listTable(list, as: .repair, call: call)
         case .replication(.tables(let query)): tables(query, call: call)
@@ -64,8 +62,7 @@ package final class ContainerServer: StorageHandler {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange, .linkObject,
             .reserveObject,
-            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
-            .readMapPart,
+            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart,
             .changeMap, .program, .users, .identity, .nodeCall, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
@@ -151,8 +148,6 @@ extension DeviceLog {
     /// Answers a call from one of the device's threads.
     func reply(to call: ServerCall, inBackground: Bool = false, _ work: @escaping @Sendable () throws -> StorageReply) {
         workers.run(on: call.eventLoop, inBackground: inBackground, work)
-            .recover { .failed(ContainerServer.failure($0 as? DeviceLogError ?? .closed)) }.whenSuccess {
-                call.reply($0)
-            }
+            .recover { .failed(ContainerServer.failure($0 as? DeviceLogError ?? .closed)) }.whenSuccess { call.reply($0) }
     }
 }

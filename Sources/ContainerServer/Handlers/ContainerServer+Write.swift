@@ -8,23 +8,19 @@ extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
         guard let log = device(put.table, call: call) else { return }
         submit(
-            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient,
-            reserveAccess: put.reserveAccess,
+            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, reserveAccess: put.reserveAccess,
             call: call, completion: RowWrite(server: self, put, mayBeFenced: mayMissFence(put.table, log), call: call))
     }
 
     /// Whether the other replicas may have a fence that this one has lost or not yet received.
     private func mayMissFence(_ table: TableAddress, _ log: DeviceLog) -> Bool {
-        table.kind == .container && log.isUncertain
-            && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
+        table.kind == .container && log.isUncertain && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
             && forwarder.withLock { $0 != nil }
     }
 
     /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.
     package func write(_ object: Write, beside put: PutRow, on log: DeviceLog) -> Write? {
-        guard log.standing(put.table.kind.space, put.table.hash) == .full, !mayMissFence(put.table, log) else {
-            return nil
-        }
+        guard log.standing(put.table.kind.space, put.table.hash) == .full, !mayMissFence(put.table, log) else { return nil }
         return .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
     }
 

@@ -20,8 +20,7 @@ extension ContainerServer {
             let takesRows = head.sharding.map { $0.isShard ? $0.leadsRange : $0.stage == .open } ?? true
             return takesRows && (stats.total.rows > 0 || head.sharding?.stripeCount ?? 1 > 1) ? head : nil
         } confirm: { log, table, head in
-            let mayHaveItem =
-                item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
+            let mayHaveItem = item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
             if head.isDeletionFinal || mayHaveItem { return true }
             if let state = head.sharding, state.stripeCount > 1 {
                 // The names may be in its other stripes.
