@@ -19,7 +19,7 @@ from calls import SIGNED_CHUNKS, UNSIGNED, Call, Caller, Fields, Keys, RefusedEr
 from stores import REGION, Programs, System, administer, lose_devices, until
 
 MIB = 1 << 20
-QUIET_SHARE, QUIET_SECONDS, MAX_SETTLING_SECONDS = 0.04, 0.15, 10
+QUIET_SHARE, QUIET_SECONDS, MAX_SETTLING_SECONDS = 0.04, 0.15, 20
 # Of one round, at scale 1.
 MAX_REQUESTS, WRITTEN_BYTES, READ_BYTES = 2000, 96 * MIB, 384 * MIB
 MIN_REQUESTS = 4
@@ -97,6 +97,8 @@ class Workloads:
             time.sleep(QUIET_SECONDS)
             if self.cpu_seconds() - before < QUIET_SHARE * QUIET_SECONDS:
                 return
+        # Its figure would include that work, and flatter the others.
+        raise RefusedError(f"{self.system.name} is still busy after {MAX_SETTLING_SECONDS} s")
 
     # Preparation
 
