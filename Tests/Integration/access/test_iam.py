@@ -202,6 +202,25 @@ class SessionTests(IAMTestCase):
         with urllib.request.urlopen(url) as answer:
             self.assertEqual(answer.read(), b"1")
 
+    def test_a_session_that_is_in_use_ends_at_once(self):
+        # A node remembers a session until its clock's next second. Each round is much shorter than that.
+        self.put("a", b"1")
+        denial = policy(statement("Deny", "s3:*"))
+        endings = [
+            ("ExpiredToken", lambda user, key: self.iam.delete_access_key(UserName=user, AccessKeyId=key)),
+            ("ExpiredToken", lambda user, key: self.iam.update_access_key(UserName=user, AccessKeyId=key, Status="Inactive")),
+            ("AccessDenied", lambda user, _: self.iam.put_user_policy(UserName=user, PolicyName="p", PolicyDocument=denial)),
+        ]
+        for number, (code, end) in enumerate(endings):
+            with self.subTest(number):
+                user = f"busy{number}"
+                key, secret = self.user(user, statement("Allow", "s3:*"))
+                client = self.session(self.service("sts", key, secret).get_session_token()["Credentials"])
+                for _ in range(2):
+                    self.assertEqual(client.get_object(Bucket=self.name, Key="a")["Body"].read(), b"1")
+                end(user, key)
+                self.assertRefused(code, client.get_object, Bucket=self.name, Key="a")
+
     def test_an_assumed_user_may_what_both_say(self):
         self.put("a", b"1")
         self.user("worker", statement("Allow", ["s3:GetObject", "s3:PutObject"], self.name + "/*"))

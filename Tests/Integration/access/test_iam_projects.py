@@ -132,6 +132,14 @@ class ProjectTests(CloudAccessTestCase):
         self.ann.s3.delete_bucket_policy(Bucket=self.bucket)
         self.assertEqual(self.refusal(lambda: self.set_policy(denial)), "MalformedPolicy")
 
+    def test_a_session_that_is_in_use_ends_with_its_key_of_the_identity_service(self):
+        # A node remembers a session until its clock's next second, so nothing may come between the last three steps.
+        bob = self.person(self.project)
+        session = self.holder(bob.sts.get_session_token()["Credentials"])
+        self.assertTrue(self.reads(session) and self.reads(session))
+        self.assertEqual(self.identity("DELETE", f"users/{bob.id}/credentials/OS-EC2/{bob.access}")[0], 204)
+        self.assertFalse(self.reads(session))
+
     def test_temporary_keys_follow_their_user(self):
         bob = self.person(self.project)
         keys = [
