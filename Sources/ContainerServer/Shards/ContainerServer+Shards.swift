@@ -9,10 +9,10 @@ extension ContainerServer {
     /// Ends on any event loop, when the rows are durable in their current tables.
     package typealias Forwarder = @Sendable (ForwardedRows) -> EventLoopFuture<Void>
 
-    package func use(forwarder: Forwarder?) { self.forwarder.withLock { $0 = forwarder } }
+    package func use(forwarder: Forwarder?) { self.forwarder.withLock { $0 = forwarder.map(StoredForwarder.init) } }
 
     func forward(_ rows: ForwardedRows, on eventLoop: any EventLoop) -> EventLoopFuture<Void> {
-        forwarder.withLock { $0 }?(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
+        forwarder.withLock { $0 }?.run(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
     }
 
     /// Replies once a row that a client waits for is where listings find it.
@@ -104,6 +104,11 @@ extension ContainerServer {
             }
         }
     }
+}
+
+/// A function that is itself the value of a `Mutex` gains two thunks with each `withLock`, until it overflows the stack.
+struct StoredForwarder: Sendable {
+    let run: ContainerServer.Forwarder
 }
 
 extension TableDecision {
