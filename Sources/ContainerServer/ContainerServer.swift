@@ -19,7 +19,7 @@ package final class ContainerServer: StorageHandler {
     /// Set while one runs.
     let replicator = Mutex<TableReplicator?>(nil)
 
-    let forwarder = Mutex<StoredForwarder?>(nil)
+    let forwarder = SharedFunction<Forwarder>()
 
     /// Bytes of pages that workers have built and event loops have not taken yet.
     let queuedPageBytes = Atomic<Int>(0)

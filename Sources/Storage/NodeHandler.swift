@@ -31,7 +31,7 @@ package final class NodeHandler: StorageHandler {
     package let slowDevices: SlowDevices? = SlowDevices()
     /// Set once they are there.
     let replicators = Mutex<Replicators?>(nil)
-    private let proxyRings = Mutex<(@Sendable () -> UInt64)?>(nil)
+    private let proxyRings = SharedFunction<@Sendable () -> UInt64>()
     private let ringsVersion: @Sendable () -> UInt64
     /// Of the rings by which rows are forwarded. No further step may come while they are older.
     private let sharderVersion: @Sendable () -> UInt64
@@ -59,7 +59,7 @@ package final class NodeHandler: StorageHandler {
     }
 
     /// - Parameter oldest: the version of the oldest rings that an operation of this node's proxy uses.
-    package func usesProxy(oldest: @escaping @Sendable () -> UInt64) { proxyRings.withLock { $0 = oldest } }
+    package func usesProxy(oldest: @escaping @Sendable () -> UInt64) { proxyRings.value = oldest }
 
     /// Serves other devices from now on.
     package func use(_ logs: [UInt16: DeviceLog], names: [UInt16: String]) {
@@ -106,7 +106,7 @@ package final class NodeHandler: StorageHandler {
 
     package func status() -> NodeStatus {
         let rings = ringsVersion()
-        let proxy = proxyRings.withLock { $0 }
+        let proxy = proxyRings.value
         return NodeStatus(
             ringsVersion: min(rings, sharderVersion(), proxy?() ?? rings),
             devices: devices.withLock { $0.logs.keys.sorted() }.map { deviceStatus($0) })

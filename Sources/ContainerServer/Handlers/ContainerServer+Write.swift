@@ -1,8 +1,8 @@
+import Daemon
 package import DeviceLog
 import NIOCore
 import Ring
 package import StorageWire
-import Synchronization
 
 extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
@@ -15,7 +15,7 @@ extension ContainerServer {
     /// Whether the other replicas may have a fence that this one has lost or not yet received.
     private func mayMissFence(_ table: TableAddress, _ log: DeviceLog) -> Bool {
         table.kind == .container && log.isUncertain && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
-            && forwarder.withLock { $0 != nil }
+            && forwarder.value != nil
     }
 
     /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.

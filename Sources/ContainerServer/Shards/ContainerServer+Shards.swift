@@ -1,18 +1,18 @@
+import Daemon
 import DeviceLog
 package import NIOCore
 import Ring
 package import StorageWire
-import Synchronization
 
 /// A replica's part in splits and merges.
 extension ContainerServer {
     /// Ends on any event loop, when the rows are durable in their current tables.
     package typealias Forwarder = @Sendable (ForwardedRows) -> EventLoopFuture<Void>
 
-    package func use(forwarder: Forwarder?) { self.forwarder.withLock { $0 = forwarder.map(StoredForwarder.init) } }
+    package func use(forwarder: Forwarder?) { self.forwarder.value = forwarder }
 
     func forward(_ rows: ForwardedRows, on eventLoop: any EventLoop) -> EventLoopFuture<Void> {
-        forwarder.withLock { $0 }?.run(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
+        forwarder.value?(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
     }
 
     /// Replies once a row that a client waits for is where listings find it.
@@ -104,11 +104,6 @@ extension ContainerServer {
             }
         }
     }
-}
-
-/// A function that is itself the value of a `Mutex` gains two thunks with each `withLock`, until it overflows the stack.
-struct StoredForwarder: Sendable {
-    let run: ContainerServer.Forwarder
 }
 
 extension TableDecision {

@@ -21,8 +21,8 @@ package final class WorkerControl: Sendable {
     private let wallClock: WallClock
     private let progress: Mutex<WorkerProgress>
     private let wakeup = Wakeup()
-    private let observer = Mutex<(@Sendable () -> Void)?>(nil)
-    private let starter = Mutex<(@Sendable () -> Void)?>(nil)
+    private let observer = SharedFunction<@Sendable () -> Void>()
+    private let starter = SharedFunction<@Sendable () -> Void>()
 
     /// Longest text of an error or an activity that is kept, in characters.
     private static let maximumText = 240
@@ -56,7 +56,7 @@ package final class WorkerControl: Sendable {
     /// Takes effect at the worker's next step. A worker that rests between two passes begins the next one.
     package func change(to settings: WorkerSettings) {
         apply(settings)
-        observer.withLock { $0 }?()
+        observer.value?()
     }
 
     private func apply(_ settings: WorkerSettings) {
@@ -92,7 +92,7 @@ package final class WorkerControl: Sendable {
 
     /// Starts a pass now, or after the current one. Returns its number, for `outcome(ofPass:)`.
     package func requestPass() throws(PassRefusal) -> Int {
-        guard starter.withLock({ $0 != nil }) else { throw .notOnRequest }
+        guard starter.value != nil else { throw .notOnRequest }
         let pass = try progress.withLock { progress throws(PassRefusal) in
             if progress.isStopped { throw .stopped }
             if progress.settings.isPaused { throw .paused }
@@ -115,7 +115,7 @@ package final class WorkerControl: Sendable {
 
     private func startPass() {
         wakeup.change()
-        starter.withLock { $0 }?()
+        starter.value?()
     }
 
     /// For good: the process ends. Whoever waits in `advance` or `rest` returns at once.
@@ -169,10 +169,10 @@ package final class WorkerControl: Sendable {
     package func noteRecovery() { progress.withLock { $0.lastError = "" } }
 
     /// For a worker that does not wait in `rest`: `observer` is called after each change by an operator.
-    package func onChange(_ observer: @escaping @Sendable () -> Void) { self.observer.withLock { $0 = observer } }
+    package func onChange(_ observer: @escaping @Sendable () -> Void) { self.observer.value = observer }
 
     /// Lets operators request passes. `starter` is called on any thread, and again at the end of a pass that was in the way.
-    package func onRequest(_ starter: @escaping @Sendable () -> Void) { self.starter.withLock { $0 = starter } }
+    package func onRequest(_ starter: @escaping @Sendable () -> Void) { self.starter.value = starter }
 
     /// Whether an operator waits for a pass, which should then put nothing off.
     package var isAwaited: Bool { progress.withLock { $0.passes.isAwaited } }

@@ -51,7 +51,7 @@ package final class NetworkAgent: HostNetworking {
     }
 
     private final class HandlerBox: Sendable {
-        let handler = Mutex<(@Sendable (MetadataRequest) -> MetadataResponse)?>(nil)
+        let handler = SharedFunction<@Sendable (MetadataRequest) -> MetadataResponse>()
     }
 
     static let southboundPort = 6642
@@ -101,7 +101,7 @@ package final class NetworkAgent: HostNetworking {
         try hostSwitch.daemons.ensureSwitch()
         if hostSwitch.daemons.usesSystemSwitch { try SystemUnit.controller.startIfEnabled() }
         metadata = try MetadataProxy(hostSwitch, resolver: links.resolve) { [box] network, address, mac, head, body in
-            guard let handler = box.handler.withLock({ $0 }) else { return MetadataResponse(status: 503) }
+            guard let handler = box.handler.value else { return MetadataResponse(status: 503) }
             do {
                 guard
                     let port = try links.identify(
@@ -246,7 +246,7 @@ package final class NetworkAgent: HostNetworking {
         if Command.hasDevice(name) { try Command.run(line: "ip link set \(name) \(isUp ? "up" : "down")") }
     }
     package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) {
-        box.handler.withLock { $0 = handler }
+        box.handler.value = handler
     }
 
     private var planFile: String { "\(configuration.directory)/plan.json" }

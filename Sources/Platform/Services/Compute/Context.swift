@@ -1,9 +1,9 @@
 import Cryptography
+import Daemon
 import Logging
 import ServiceAPI
 import PlatformKit
 import SQL
-import Synchronization
 
 /// What handlers, operations and the agent share: the tables, the engine and the other services.
 final class Context: Sendable {
@@ -14,7 +14,7 @@ final class Context: Sendable {
     let logger: Logger
     /// Encrypts the passwords that are kept for config drives.
     let passwords: SealedBox
-    private let ownAgent = Mutex<Agent?>(nil)
+    private let ownAgent = SharedFunction<Agent>()
 
     typealias Agent = @Sendable (AgentCommand) -> AgentResponse
 
@@ -32,8 +32,8 @@ final class Context: Sendable {
 
     /// The agent of this host, once its hypervisor has started.
     var agent: Agent? {
-        get { ownAgent.withLock { $0 } }
-        set { ownAgent.withLock { $0 = newValue } }
+        get { ownAgent.value }
+        set { ownAgent.value = newValue }
     }
 
     func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }
