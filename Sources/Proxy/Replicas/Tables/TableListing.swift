@@ -196,7 +196,8 @@ package final class TableListing: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         page = nil
-        let known = pages
+        // An upgrade may have been finished since these were asked for, and a merge then needs evidence.
+        let known = query.delimiter.isEmpty || query.includesEvidence ? pages : [:]
         pages = [:]
         let tables = [MergedListing.Table(target, needed: replicas)]
         MergedListing.run(loop, tables, query, known: known, reserve: reserve) { [self] result in
