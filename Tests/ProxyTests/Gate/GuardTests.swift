@@ -106,6 +106,7 @@ import Throttling
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),
+        "RowForwarder": .unneeded(because: "It passes on the rows of writes that the gate has admitted."),
         "ListingRepair": .unneeded(because: "An operator runs it, and it writes only listings."),
         "BucketComparison": .unneeded(because: "An operator runs it, and only replication sends objects."),
         "BucketCatalog": .unneeded(because: "It reads settings for the operator's backup targets, and no object."),

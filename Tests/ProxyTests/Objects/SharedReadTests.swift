@@ -8,10 +8,12 @@ import Testing
     /// No replica can fetch the link, so a read that tried to repair it would fail.
     @Test(arguments: 0..<3) func aLinkThatOneReplicaHasConfirmedIsReadAsItIs(confirming: Int) async throws {
         let cluster = try await TestCluster()
-        let body = (0..<200_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
+        let body = (0..<10_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
         try #require(await cluster.create().isStored)
-        try #require(await cluster.put("source", body).isStored)
-        _ = await cluster.commits {}
+        // In the log, because the file system in memory has no hard links.
+        for device in 0..<3 {
+            try cluster.store(body, as: cluster.target("source"), at: Timestamp(ticks: 1_000), on: device)
+        }
         for device in 0..<3 where device != confirming {
             cluster.nodes[device].fault = .drops { request in
                 switch request {
@@ -24,7 +26,7 @@ import Testing
             let source = try #require(try await loop.records.open(cluster.target("source")))
             let target = cluster.target("copy")
             let upload = ObjectUpload(loop, to: target, length: Int64(body.count))
-            let isShared = await upload.share(source.sources, etag: source.record.head.etag)
+            let isShared = await upload.share(source.sources, etag: BodyDigest.md5(body))
             try #require(isShared)
             let whole = try await upload.finish()
             let head = ObjectHead(target, etag: whole.etag, size: whole.size, metadata: ObjectMetadata(contentType: []))
