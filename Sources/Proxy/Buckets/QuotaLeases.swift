@@ -4,8 +4,8 @@ import Synchronization
 
 /// The usage of busy buckets and accounts, as this proxy has last read it.
 ///
-/// For half a second, the proxy may spend a sixteenth of the room that it saw without reading again. A lease refuses
-/// nothing: an upload that it does not cover reads the replicas.
+/// For half a second, the proxy may spend a sixteenth of the room that it saw without reading again. An upload that
+/// this does not cover reads the replicas. One of unknown length may grow to all of that room.
 final class QuotaLeases: Sendable {
     private struct Lease {
         var state: TableState
