@@ -78,6 +78,7 @@ def log_records(*sites: Site) -> int:
 
 
 def cpu_seconds(site: Site) -> float:
+    assert site.process
     fields = pathlib.Path(f"/proc/{site.process.pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
