@@ -110,8 +110,8 @@ def measure(store: Store, folders: int, names: int, rounds: int, pages: int) -> 
         store.fill(bucket, [f"photos/{n:08d}.jpg" for n in range(PAGE + 10)])
     store.fill("folders", [f"day-{n % folders:04d}/x{n:08d}" for n in range(folders * names)])
     keys, current, versions = [], [], []
-    alone: list[tuple[float, float]] = []
-    beside: list[tuple[float, float]] = []
+    alone: list[float] = []
+    beside: list[float] = []
     for _ in range(rounds):
         keys.append(store.pages(pages, "list_objects_v2", "Contents", PAGE, Bucket="keys")[1])
         current.append(store.pages(pages, "list_objects_v2", "Contents", PAGE, Bucket="versions")[1])
