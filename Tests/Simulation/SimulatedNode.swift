@@ -345,6 +345,7 @@ final class SimulatedNode: @unchecked Sendable {
     var leftToDo: String? {
         guard let status = running?.services.handler.status() else { return "it does not run" }
         guard world.now >= hungUntil else { return "a call to its disks may still hang" }
+        guard world.now >= running?.life.stoppedUntil ?? 0 else { return "it is still paused" }
         guard isSettled(status) else {
             let replicators = (running?.services.controls ?? []).map(\.status).filter { $0.name.hasSuffix("replicator") }
                 .map { "\($0.name): \($0.lastError)" }
