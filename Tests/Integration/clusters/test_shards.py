@@ -173,10 +173,11 @@ class ShardTests(unittest.TestCase):
 
     def test_an_inventory_has_a_file_for_each_shard_and_every_version_once(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
-        names = [f"{folder}/{number}" for folder in "abc" for number in range(15)]
+        # The keys in b/ fit into no single range, not even a closed one with three stripes.
+        names = [f"{folder}/{number}" for folder, count in (("a", 15), ("b", 65), ("c", 15)) for number in range(count)]
         self.put(names + names[::4])
         self.each(lambda name: self.bucket.delete_object(Key=name), names[::7])
-        self.settle(45 + 12 + 7 + 45)
+        self.settle(2 * len(names) + len(names[::4]) + len(names[::7]))
         lists = Bucket(self.s3, "lists")
         lists.create_bucket()
         for name, versions, prefix in (("all", "All", ""), ("current", "Current", "b/")):
@@ -205,7 +206,7 @@ class ShardTests(unittest.TestCase):
         listing = self.bucket.list_object_versions()
         versions = [(one["Key"], one["VersionId"]) for one in listing["Versions"] + listing["DeleteMarkers"]]
         self.assertEqual(sorted(rows("all")), sorted(versions))
-        self.assertEqual(rows("current"), [(name,) for name in sorted(set(names[15:30]) - set(names[::7]))])
+        self.assertEqual(rows("current"), [(name,) for name in sorted(set(names[15:80]) - set(names[::7]))])
 
     def test_counts_follow_while_the_sharder_is_paused(self):
         self.put([f"{number:02}" for number in range(30)])
