@@ -108,7 +108,12 @@ class LoggingTests(S3TestCase):
         self.logs.put_bucket_acl(ACL="log-delivery-write")
         self.log("", TargetObjectKeyFormat={"PartitionedPrefix": {"PartitionDateSource": "EventTime"}})
         self.put("o")
-        key = eventually(lambda: self.logs.list_objects_v2().get("Contents"), "a log")[0]["Key"]
+
+        # The requests above may have been logged under the earlier prefix.
+        def new_logs():
+            return [row for row in self.logs.list_objects_v2().get("Contents", []) if not row["Key"].startswith("in/")]
+
+        key = eventually(new_logs, "a log")[0]["Key"]
         self.assertRegex(
             key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$"
         )
