@@ -60,8 +60,7 @@ final class Reconstructor: @unchecked Sendable {
     private let settings: FragmentSettings
     private let now: @Sendable () -> Timestamp
     private let eventLoop: any EventLoop
-    /// One for each of `sizeClasses`.
-    private let rebuilds: [TaskGate]
+    private let rebuilds: RebuildGates
     /// Bodies whose fate depends on their age. The monotonic clock decides, so that clock skew deletes nothing.
     private var sightings: [ObjectKey: (first: NIODeadline, last: NIODeadline)] = [:]
 
@@ -71,26 +70,16 @@ final class Reconstructor: @unchecked Sendable {
 
     private static let timeout = TimeAmount.seconds(10)
     private static let maximumSightings = 100_000
-    /// Each holds a piece of every source in memory.
-    private static let rebuildsAtOnce = 4
-    /// How many run at once of those whose sources have at most so many bytes together: 32 MiB of each class, so that
-    /// small ones share their commits.
-    private static let sizeClasses: [(bytes: Int64, atOnce: Int)] = [
-        (256 << 10, 128), (512 << 10, 64), (2 << 20, 16), (.max, rebuildsAtOnce),
-    ]
-    private static let maximumWaiting = 8192
 
     init(
         _ server: ObjectServer, settings: FragmentSettings, now: @escaping @Sendable () -> Timestamp,
-        on eventLoop: any EventLoop
+        rebuilds: RebuildGates
     ) {
         self.server = server
         self.settings = settings
         self.now = now
-        self.eventLoop = eventLoop
-        rebuilds = Self.sizeClasses.map {
-            TaskGate(width: $0.atOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
-        }
+        eventLoop = rebuilds.eventLoop
+        self.rebuilds = rebuilds
     }
 
     /// Never fails. `stored` means that the device needs nothing of this body from `source` any more.
@@ -185,7 +174,7 @@ final class Reconstructor: @unchecked Sendable {
     func lostObjects() -> EventLoopFuture<[LostObject]> {
         let bodies = Array(incomplete)
         var lost: [LostObject] = []
-        return BoundedTasks.run(bodies.count, width: Self.rebuildsAtOnce, on: eventLoop) { [self] index in
+        return BoundedTasks.run(bodies.count, width: RebuildGates.largeAtOnce, on: eventLoop) { [self] index in
             loss(of: bodies[index].key, of: bodies[index].value).assumeIsolated()
                 .map { if let object = $0 { lost.append(object) } }.nonisolated()
         }.assumeIsolated().map { lost }.nonisolated()
@@ -301,14 +290,12 @@ final class Reconstructor: @unchecked Sendable {
                         body: twin),
                     to: subject.log)
             }
-            let gate = rebuilds[Self.sizeClasses.count { $0.bytes < length * Int64(sources.count) }]
-            let outcome = gate.run { [self] in
+            return rebuilds.run(bytes: length * Int64(sources.count)) { [self] in
                 FragmentRebuild(
                     subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,
                     to: subject.log, server: server, on: eventLoop
                 ).start()
             }
-            return outcome ?? failed(.busy, "too many fragments wait to be rebuilt")
         }.nonisolated()
     }
 

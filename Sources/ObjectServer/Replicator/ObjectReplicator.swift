@@ -108,13 +108,15 @@ package final class ObjectReplicator: @unchecked Sendable {
         self.rings = rings
         self.ringsVersion = ringsVersion
         self.usesJournals = usesJournals
-        func makeFetcher(on loop: any EventLoop, others: [ObjectFetcher] = []) -> ObjectFetcher {
+        let rebuilds = RebuildGates.make(for: [eventLoop] + fetchLoops.filter { $0 !== eventLoop })
+        func makeFetcher(_ gates: RebuildGates, others: [ObjectFetcher] = []) -> ObjectFetcher {
             ObjectFetcher(
                 server, rowTarget: rowTarget, rings: rings, isEventual: isEventual,
                 isRecent: { $0.ticks + UInt64(reclaimAfter.nanoseconds / 10_000) / 2 > now().ticks },
-                reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: loop) }, others: others, on: loop)
+                reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, rebuilds: gates) },
+                others: others, on: gates.eventLoop)
         }
-        fetcher = makeFetcher(on: eventLoop, others: fetchLoops.filter { $0 !== eventLoop }.map { makeFetcher(on: $0) })
+        fetcher = makeFetcher(rebuilds[0], others: rebuilds.dropFirst().map { makeFetcher($0) })
         self.fragments = fragments
         fragmentScan = FragmentScan(fetcher, control: control)
         linkSweep = fragments.map { LinkSweep(server, settings: $0, now: now, on: eventLoop) }
