@@ -210,6 +210,22 @@ struct CompactionTests {
         #expect(try open().version(of: key(1)).kind != .live)
     }
 
+    @Test func compactionCanRunBetweenThePagesOfAWalk() throws {
+        let log = try open()
+        log.put(1, at: 1).confirm(log)
+        log.perform(.delete(key(1), timestamp: 2)).confirm(log)
+        #expect(log.perform(.evict(key(1), timestamp: 2)).isStored)
+        try log.flushIndex()
+        var compaction: Result<Void, any Error>?
+        let forgotten = try log.forgetEvictions {
+            if compaction == nil { compaction = Result { try Self.giveUpOldSegments(log) } }
+        }
+        try #require(compaction).get()
+        // A walk goes by the segments that were there when it began.
+        #expect(forgotten == 0)
+        #expect(try log.forgetEvictions() == 1)
+    }
+
     @Test func anEvictionThatHidesAYoungerRecordOfTheSameTimeStays() throws {
         let log = try open()
         log.put(1, at: 1).confirm(log)

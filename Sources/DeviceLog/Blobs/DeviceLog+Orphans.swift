@@ -4,11 +4,11 @@ internal import Synchronization
 /// Finds the files of blobs that no record names. That lists all of them, so it runs while the device serves.
 extension DeviceLog {
     /// Queues them for removal. Blocks.
-    func sweepOrphans() {
+    func sweepOrphans(betweenFolders: () -> Void = {}) {
         do throws(DeviceLogError) {
             var count = 0
             for folder in try blobs.folders() where !state.withLock({ $0.isClosed }) {
-                gauge.pace()
+                betweenFolders()
                 var orphans: [UInt64] = []
                 for id in try blobs.ids(in: folder) where blobs.isFromEarlierRun(id) {
                     if try !catalog.hasBlob(id) { orphans.append(id) }

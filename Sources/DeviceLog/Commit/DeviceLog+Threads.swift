@@ -124,7 +124,7 @@ extension DeviceLog {
         let period = configuration.compactionPeriod.components
         let milliseconds = period.seconds * 1000 + period.attoseconds / 1_000_000_000_000_000
         var nextWalk = ContinuousClock.now + configuration.evictionPeriod
-        sweepOrphans()
+        sweepOrphans(betweenFolders: WalkTurns(gauge, compact: compactAll).giveWay)
         while !state.withLock({ $0.isClosed }) {
             compaction.wait(milliseconds: Int(max(1, milliseconds)))
             compactAll(until: nextWalk)
@@ -137,7 +137,7 @@ extension DeviceLog {
     }
 
     private func walkEvictions() {
-        do throws(DeviceLogError) { try forgetEvictions() } catch {
+        do throws(DeviceLogError) { try forgetEvictions(betweenPages: WalkTurns(gauge, compact: compactAll).giveWay) } catch {
             guard error != .closed, !state.withLock({ $0.isClosed }) else { return }
             logger.warning("Failed to clean up evicted records", metadata: ["error": "\(error)"])
         }

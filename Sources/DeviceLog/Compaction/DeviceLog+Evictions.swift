@@ -8,9 +8,10 @@ extension DeviceLog {
     /// Forgets the evictions of objects and rows of which the log has no older record. When too many others wait, says from which segments on the log is
     /// rewritten for them. A walk over the index, unless the `EvictionLedger` rules both out; blocks.
     ///
+    /// - Parameter betweenPages: may compact, which never adds a record older than an eviction that is due.
     /// - Returns: how many were forgotten.
     @discardableResult
-    package func forgetEvictions() throws(DeviceLogError) -> Int {
+    package func forgetEvictions(betweenPages: () -> Void = {}) throws(DeviceLogError) -> Int {
         guard let oldest = try segmentSizes().keys.min() else { return 0 }
         guard catalog.memory.withLock({ $0.evictions.beginWalk(oldestSegment: oldest) }) else { return 0 }
         var walk = EvictionWalk(oldest: oldest, backlog: configuration.evictionBacklog)
@@ -19,7 +20,7 @@ extension DeviceLog {
         while let first = start {
             var found: [(key: ObjectKey, timestamp: UInt64)] = []
             start = nil
-            gauge.pace()
+            betweenPages()
             let end = walk.entries + Self.page
             // In pages, since nothing may be written while the index is read.
             try catalog.index.scanObjects(from: first) { key, entry in
@@ -34,13 +35,13 @@ extension DeviceLog {
                 if case .stored = outcome { forgotten += 1 }
             }
         }
-        forgotten += try forgetEvictedRows(&walk)
+        forgotten += try forgetEvictedRows(&walk, betweenPages)
         state.withLock { $0.rewrite.before = walk.rewriteBefore }
         catalog.memory.withLock { walk.end(forgotten: forgotten, in: &$0.evictions) }
         return forgotten
     }
 
-    private func forgetEvictedRows(_ walk: inout EvictionWalk) throws(DeviceLogError) -> Int {
+    private func forgetEvictedRows(_ walk: inout EvictionWalk, _ betweenPages: () -> Void) throws(DeviceLogError) -> Int {
         walk.note(rows: statistics().rows)
         var forgotten = 0
         var start: RowKey?
@@ -48,7 +49,7 @@ extension DeviceLog {
             var found: [(key: RowKey, timestamp: UInt64)] = []
             let first = start
             start = nil
-            gauge.pace()
+            betweenPages()
             try catalog.index.scanEvictedRows(from: first) { key, row in
                 guard found.count < Self.page else {
                     start = key
