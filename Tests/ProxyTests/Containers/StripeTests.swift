@@ -91,6 +91,19 @@ struct StripeTests {
         }
     }
 
+    @Test func aProposalThatKeepsFailingSeldomGetsNewTables() {
+        var proposals = ShardProposals()
+        var tables: Set<UInt64> = []
+        for attempt in 1...1_000 as ClosedRange<UInt64> {
+            let new = ShardLayout().splitting(0, at: [], into: [[attempt + 1]])
+            let layout = proposals.repeatable(after: ShardLayout()) ?? new
+            proposals.noteAttempt(layout)
+            tables.formUnion(layout.replacements)
+        }
+        #expect(tables.count == 10)
+        #expect(proposals.repeatable(after: Self.striped) == nil)
+    }
+
     @Test func theStripesFollowTheWrites() {
         let limits = ShardLimits(idleTime: .hours(1), interval: .seconds(10))
         func plan(_ shard: ShardPlan.Shard, maxStripes: Int = 128) -> String {

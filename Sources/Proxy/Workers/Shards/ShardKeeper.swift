@@ -18,6 +18,7 @@ final class ShardKeeper {
     /// The version of the layout whose sources are known to be retired.
     private var cleanVersion: UInt64 = 0
     private var copied: (version: UInt64, sources: Int, through: [UInt8]) = (0, 0, [])
+    private var proposals = ShardProposals()
     private let planner: ShardPlanner
 
     private static let maxSyncPointLagSeconds: Int64 = 3_600
@@ -102,6 +103,7 @@ final class ShardKeeper {
         let survey = try await survey(layout.compacted)
         try await updateTotals(survey)
         guard let changed = try await plan(survey), changed.fits else { return nil }
+        proposals.noteAttempt(changed)
         return try await announce(changed, survey)
     }
 
@@ -169,6 +171,7 @@ final class ShardKeeper {
         guard let plan = await planner.plan(survey, isDeleted: isDeleted) else { return nil }
         let isOpen = try? await loop.value(of: worker.gate(loop.eventLoop))
         guard isOpen == true, worker.control.timeToNextStep() == nil, beginChange() else { return nil }
+        if let layout = proposals.repeatable(after: survey.layout) { return layout }
         let layout = try await planner.layout(for: plan, survey)
         try checkpoint()
         return layout
