@@ -179,6 +179,7 @@ package final class TableReplicator: @unchecked Sendable {
     private var holding: Set<UInt16> = []
     private let misplacedTables: MisplacedTables
     private let reclaim: RowReclaim
+    private let retired: RetiredTables
     /// The last passes that left nothing to do for a device: the version of the rings, and when they began.
     private let settled = Mutex<[UInt16: (version: UInt64, began: NIODeadline)]>([:])
     private let updates: Updates
@@ -216,6 +217,7 @@ package final class TableReplicator: @unchecked Sendable {
         rowCheck = RowCheck(nodes, locate: objects, settling: reclaimAfter, on: eventLoop)
         lanes = DeviceLanes(of: control, on: eventLoop)
         misplacedTables = MisplacedTables(server, nodes, control, on: eventLoop)
+        retired = RetiredTables(server, control, reclaimAfter: reclaimAfter, on: eventLoop)
         reclaim = RowReclaim(server, nodes, settling: reclaimAfter, now: now, on: eventLoop)
     }
 
@@ -281,7 +283,7 @@ package final class TableReplicator: @unchecked Sendable {
                     return reclaim.run(device, log, kind, ring, devices: devices, ringsVersion: version)
                 }
         }.flatMap { [self] in
-            RetiredTables(server: server, control: control, eventLoop: eventLoop).run(device, log, pause: pause(for: log, rings[.container]))
+            retired.run(device, log, pause: pause(for: log, rings[.container]))
         }.map { [self] in if server.devices[device] === log { noteEnd(of: device, log, version, began, isDrained: $0) } }
     }
 

@@ -8,6 +8,7 @@ final class WriteRates: Sendable {
     private struct State {
         var windowStart: NIODeadline?
         var rates: [TableAddress: Int64] = [:]
+        var total: Int64 = 0
     }
 
     private let state = Mutex(State())
@@ -20,9 +21,13 @@ final class WriteRates: Sendable {
             guard elapsed >= window else { return }
             let milliseconds = max(1, elapsed.nanoseconds / 1_000_000)
             state.rates = changes.takeCounts().mapValues { $0 * 1_000 / milliseconds }
+            state.total = state.rates.values.reduce(0, +)
             state.windowStart = now
         }
     }
+
+    /// Of all tables together.
+    var total: Int64 { state.withLock { $0.total } }
 
     func rate(of table: TableAddress) -> Int64 { state.withLock { $0.rates[table] ?? 0 } }
 
