@@ -1,6 +1,6 @@
-import Proxy
 import Testing
 
+@testable import Proxy
 @testable import Simulation
 
 /// Bursts of small uploads to a bucket that is replicated to a second site.
@@ -60,6 +60,21 @@ struct SiteBacklogTests {
             }
             try home.wait(for: "the report") { reports != nil }
             return reports?.first?.backlog
+        }
+
+        func leases() throws -> Int? {
+            let process = try #require(home.serving.first)
+            let proxy = try #require(process.proxy)
+            var (count, isDone): (Int?, Bool) = (nil, false)
+            world.after(0, in: process.life, on: process.loop) {
+                proxy.spawn {
+                    let objects = OwnObjects(proxy, container: ReplicationLease.container, policy: 0)
+                    count = try? await objects.list(prefix: "", after: "", limit: 10).count
+                    isDone = true
+                }
+            }
+            try home.wait(for: "the leases") { isDone }
+            return count
         }
 
         func awaitBacklog(of count: Int) throws {
@@ -133,6 +148,16 @@ struct SiteBacklogTests {
         try sites.upload(["key"])
         sites.rest(seconds: 6)
         #expect(try sites.replicas() == ["key"])
+    }
+
+    @Test func aSleepingLaneRemovesTheLeaseOfADeletedBucket() throws {
+        let sites = try Sites(seed: 6)
+        defer { sites.end() }
+        sites.rest(seconds: 70)
+        #expect(try sites.leases() == 1)
+        try sites.home.insist(on: BucketCall(.deleteBucket))
+        sites.rest(seconds: 10)
+        #expect(try sites.leases() == 0)
     }
 
     @Test(arguments: [false, true])

@@ -20,6 +20,7 @@ final class ContainerWalk: @unchecked Sendable {
     private let width: Int
     private let visitsDeleted: Bool
     private let ignoresPause: Bool
+    private let isUrgent: Bool
     private let passes: PassSchedule
     private let interval: TimeAmount
     /// The last lasting problem of this pass, and whether the pass before had one.
@@ -36,6 +37,8 @@ final class ContainerWalk: @unchecked Sendable {
     private var parents: [PathHash: Parent] = [:]
     /// First primaries that have not responded in this pass.
     private var silent: Set<UInt16> = []
+    /// What the last pass has looked for: these tables, and all on these devices.
+    private var sought: (tables: Set<PathHash>, devices: Set<UInt16>) = ([], [])
 
     private struct Parent {
         let container: TableTarget
@@ -48,17 +51,19 @@ final class ContainerWalk: @unchecked Sendable {
     /// - Parameters:
     ///   - width: containers that are visited at once.
     ///   - ignoresPause: for a worker that pauses only a part of its work, and does that itself.
+    ///   - isUrgent: for work that cannot wait for a full pass when a device misses changes.
     ///   - interval: from the end of a pass to the next one.
     ///   - timestamps: the clock of this node.
     init(
         _ control: WorkerControl, width: Int = 1, visitsDeleted: Bool = false, ignoresPause: Bool = false,
-        eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount, timestamps: TimestampSource,
-        source: TableSource
+        isUrgent: Bool = false, eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount,
+        timestamps: TimestampSource, source: TableSource
     ) {
         self.control = control
         self.width = width
         self.visitsDeleted = visitsDeleted
         self.ignoresPause = ignoresPause
+        self.isUrgent = isUrgent
         self.eventLoop = eventLoop
         self.interval = interval
         self.source = source
@@ -82,6 +87,7 @@ final class ContainerWalk: @unchecked Sendable {
                 defer { control.endPass() }
                 guard isWanted() else { return }
                 let devices = source.devices().sorted()
+                sought = ([], [])
                 await checkSchedules(of: devices)
                 for device in devices { await visitContainers(on: device, visit) }
                 reportProblem()
@@ -110,6 +116,11 @@ final class ContainerWalk: @unchecked Sendable {
         rests[container.shareHash] = min(known ?? time, time)
     }
 
+    /// Whether the last pass would have visited a table, if the source had selected it and this node were responsible.
+    func wasSought(_ table: TableTarget) -> Bool {
+        sought.tables.contains(table.hash) || table.primaries.contains { sought.devices.contains($0) }
+    }
+
     func stop() {
         control.stop()
         passes.stop()
@@ -131,6 +142,7 @@ final class ContainerWalk: @unchecked Sendable {
             parents = [:]
             return wakeAll()
         }
+        if isUrgent { await wakeUnwritable(among: devices) }
         let known = holders.sorted { $0.key < $1.key }
         await loop.runSteps(known.count, width: Self.probeWidth) { [self] index in
             guard await !loop.replicas.isHeld(known[index].value, before: 1) else { return }
@@ -145,7 +157,22 @@ final class ContainerWalk: @unchecked Sendable {
         }
     }
 
-    private func wakeShards(of container: TableTarget) {
+    /// A device that takes no rows sees no changes, yet the later primaries leave its containers to it.
+    private func wakeUnwritable(among devices: [UInt16]) async {
+        guard let node = devices.first.flatMap({ loop.cluster.nodes.node(ofDevice: $0) }),
+            let reply = try? await loop.value(of: node.ask(.status, within: loop.limits.readTimeout, on: eventLoop)),
+            case .status(let status) = reply
+        else { return }
+        for device in status.devices where Self.unwritableStates.contains(device.state) {
+            schedules[device.device]?.reset()
+        }
+    }
+
+    /// Values of `DeviceStatus.state`. The last three hide whether a device is also full.
+    private static let unwritableStates = ["full", "read-only", "failing", "slow", "index damaged"]
+
+    /// Makes the next pass visit the shards of a container that rest on this node.
+    func wakeShards(of container: TableTarget) {
         for (shard, device) in parents.removeValue(forKey: container.hash)?.shards ?? [:] {
             schedules[device]?.set(shard, dueAt: 0)
         }
@@ -164,8 +191,10 @@ final class ContainerWalk: @unchecked Sendable {
             if let feed = source.feed,
                 let wanted = schedules[device, default: WalkSchedule()].beginPass(changes: feed.changes(device), now: now)
             {
+                sought.tables.formUnion(wanted)
                 return try await visitSome(wanted[...], on: device, feed, visit)
             }
+            sought.devices.insert(device)
             var next: PathHash? = HashRange.all.first
             while let first = next, !isStopped {
                 let page = try await loop.value(of: source.page(device, first))
@@ -245,21 +274,37 @@ final class ContainerWalk: @unchecked Sendable {
     /// A number that changes with the rows of a worker's share; `nil` if the replicas disagree. It can miss changes that
     /// arrive late and cancel out in the sums.
     ///
-    /// - Parameter whole: the container's state, which stands in for a shard that is not asked.
-    func contents(of container: TableTarget, _ whole: TableState, asksShard: Bool = true) async throws(OperationError)
-        -> UInt64?
-    {
-        var state = whole
-        if let share = container.share, asksShard {
-            let own = try await loop.replicas.read(container.table(share.table, in: loop.cluster))
-            // One stripe says nothing about the others.
-            if own.head?.sharding?.stripeCount == 1 { state = own }
+    /// - Parameter whole: the container's state. Its totals are not used for a shard, because they depend on the sharder.
+    func contents(of container: TableTarget, _ whole: TableState) async throws(OperationError) -> UInt64? {
+        guard let share = container.share else { return Self.contents(of: [whole], in: whole) }
+        let own = try await loop.replicas.read(container.table(share.table, in: loop.cluster))
+        if own.head?.sharding?.stripeCount == 1 { return Self.contents(of: [own], in: whole) }
+        guard let layout = try? await loop.replicas.shards.layout(of: container),
+            let segment = layout.segments.first(where: { $0.table == share.table })
+        else { return nil }
+        var states = [own]
+        for stripe in segment.tables.dropFirst() {
+            states.append(try await loop.replicas.read(container.table(stripe, in: loop.cluster)))
         }
-        guard state.areSumsAgreed || state.isSharded else { return nil }
+        return Self.contents(of: states, in: whole)
+    }
+
+    /// As `contents`, for all shards of a container; `nil` also if one cannot be read.
+    func contentsOfAllShards(of container: TableTarget, _ whole: TableState) async -> UInt64? {
+        let bucket = TableTarget(cluster: loop.cluster, account: container.account, container: container.container)
+        guard let survey = try? await loop.replicas.shards.survey(bucket) else { return nil }
+        return Self.contents(of: survey.layout.tables.compactMap { survey.states[$0] }, in: whole)
+    }
+
+    private static func contents(of tables: [TableState], in whole: TableState) -> UInt64? {
+        guard tables.allSatisfy({ $0.areSumsAgreed || $0.isSharded }) else { return nil }
         var digest = Digest64()
         digest.add(whole.head?.value(of: "X-Versions-Enabled") ?? [])
-        for time in [whole.head?.created ?? .never, state.lastChange] { digest.add(time.rawValue) }
-        for number in [state.rows, state.bytes, state.count] { digest.add(UInt64(bitPattern: number)) }
+        digest.add((whole.head?.created ?? .never).rawValue)
+        for table in tables {
+            digest.add(table.lastChange.rawValue)
+            for number in [table.rows, table.bytes, table.count] { digest.add(UInt64(bitPattern: number)) }
+        }
         return digest.value
     }
 

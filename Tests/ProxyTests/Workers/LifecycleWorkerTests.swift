@@ -51,6 +51,20 @@ struct LifecycleWorkerTests {
         }
     }
 
+    /// No sharder runs, so the bucket's head has no totals. With suspended versioning, all shards are surveyed.
+    @Test(arguments: [false, true])
+    func aRowInAnotherStripeEndsTheRest(isSuspended: Bool) async throws {
+        try await Bucket.run(rule: Self.expiration, keys: [], isSuspended: isSuspended, isStriped: true) { bucket in
+            func isListed(onDay day: Int) async throws -> Bool {
+                try await bucket.pass(onDay: day).prefixes.contains { $0.text.hasSuffix("tmp/") }
+            }
+            #expect(try await isListed(onDay: 0))
+            #expect(try await !isListed(onDay: 1))
+            try await bucket.writeRow("a", toTable: 11)
+            #expect(try await isListed(onDay: 2))
+        }
+    }
+
     @Test func expirationsShareTheirReadsOfTheBucket() async throws {
         try await Bucket.run(rule: Self.expiration, keys: (0..<40).map { "tmp/\($0)" }) { bucket in
             let requests = try await bucket.pass(onDay: 7)
@@ -112,40 +126,51 @@ private final class Bucket: @unchecked Sendable {
         let requests = Mutex(Requests())
     }
 
+    private static let striped = ShardLayout().splitting(0, at: [], into: [[10, 11, 12]]).copied
+
     let worker: LifecycleWorker
     private let proxy: TestProxy
     private let table: TableTarget
     private let shared = Shared()
 
     static func run(
-        rule: String, keys: [String], hasVersions: Bool = false, place: Int = 0, _ body: (Bucket) async throws -> Void
+        rule: String, keys: [String], hasVersions: Bool = false, isSuspended: Bool = false, place: Int = 0,
+        isStriped: Bool = false,
+        _ body: (Bucket) async throws -> Void
     ) async throws {
         let workers = WorkerPool(threads: 1)
         try workers.start()
         defer { workers.close() }
         try await TestProxy.run { proxy in
-            let bucket = Bucket(proxy, workers, place: place)
+            let bucket = Bucket(proxy, workers, place: place, isStriped: isStriped)
             try await bucket.send(Door.s3("PUT /main"))
-            if hasVersions { try await bucket.send(Door.s3("PUT /main?versioning", body: Door.versioning)) }
+            if hasVersions || isSuspended {
+                try await bucket.send(Door.s3("PUT /main?versioning", body: Door.versioning))
+            }
+            if isSuspended { try await bucket.suspendVersioning() }
             let document =
                 "<LifecycleConfiguration><Rule><ID>a</ID><Status>Enabled</Status>"
                 + "<Filter><Prefix>tmp/</Prefix></Filter>\(rule)</Rule></LifecycleConfiguration>"
             try await proxy.set([S3Item.lifecycle: document], of: "main")
             for key in keys { try await bucket.put(key) }
+            if isStriped { try await bucket.stripe() }
             bucket.worker.start()
             defer { bucket.worker.stop() }
             try await body(bucket)
         }
     }
 
-    private init(_ proxy: TestProxy, _ workers: WorkerPool, place: Int) {
+    private init(_ proxy: TestProxy, _ workers: WorkerPool, place: Int, isStriped: Bool) {
         let (cluster, eventLoop, shared) = (proxy.cluster.cluster, proxy.cluster.eventLoop, shared)
         let table = TableTarget(cluster: cluster, account: TestProxy.account, container: "main".bytes)
-        let head = TableHead(
+        var stored = TableHead(
             account: table.account, container: table.container, policy: 0, created: .never, put: .never)
+        if isStriped { stored.sharding = Self.striped.state(of: 10) }
+        let head = stored
+        let device = (isStriped ? table.table(10, in: cluster) : table).primaries[place]
         let page: TableSource.Page = { _, _ in eventLoop.makeSucceededFuture(([head], nil)) }
         var source = TableSource(
-            devices: { [table.primaries[place]] }, page: page, cluster: { cluster }, limits: TestCluster.limits)
+            devices: { [device] }, page: page, cluster: { cluster }, limits: TestCluster.limits)
         source.feed = TableSource.Feed(changes: { _ in shared.changes.withLock { $0 } }, first: page)
         self.proxy = proxy
         self.table = table
@@ -159,6 +184,28 @@ private final class Bucket: @unchecked Sendable {
     private func send(_ door: Door) async throws {
         let response = try await proxy.send(door.request(by: .owner))
         try #require(response.status == 200, "\(response)")
+    }
+
+    private func stripe() async throws {
+        let (layout, table) = (Self.striped, table)
+        let heads = layout.replacements.map { id in
+            var state = layout.state(of: id)
+            state.activated = Timestamp(ticks: 1)
+            return state
+        }
+        try await proxy.cluster.run { loop in
+            try await loop.replicas.shards.publish(layout, of: table)
+            try await loop.replicas.shards.merge(heads + layout.sourceStates, of: table)
+        }
+    }
+
+    private func suspendVersioning() async throws {
+        let document = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
+        try await send(Door.s3("PUT /main?versioning", body: document))
+    }
+
+    func writeRow(_ name: String, toTable id: UInt64) async throws {
+        try await proxy.cluster.writeRows([name], to: table.table(id, in: proxy.cluster.cluster))
     }
 
     func put(_ key: String) async throws {

@@ -21,6 +21,8 @@ package final class LifecycleWorker: @unchecked Sendable {
     private let walk: ContainerWalk
     private let storedDocuments: StoredDocumentReports?
     private var done: [PathHash: CompleteRun] = [:]
+    /// By bucket, the day's `contents` of all its shards. An older value only postpones a run to the next day.
+    private var surveys: [PathHash: (day: Int64, contents: UInt64?)] = [:]
     /// In seconds, when the last pass began.
     private var dayLength = LifecycleRules.day
     /// Buckets in which a policy has stopped a rule, and when they are due again with the same rules.
@@ -88,6 +90,7 @@ package final class LifecycleWorker: @unchecked Sendable {
         if current != dayLength {
             dayLength = current
             done = [:]
+            surveys = [:]
             walk.wakeAll()
         }
         return true
@@ -100,10 +103,10 @@ package final class LifecycleWorker: @unchecked Sendable {
         let last = done[bucket.shareHash].flatMap { $0.rules == text && !control.isAwaited ? $0 : nil }
         // A write to any shard wakes all of them, but each reads its own table only once a day.
         if bucket.share != nil, last?.checkedDay == today { return walk.rest(bucket, until: (today + 1) * dayLength) }
-        let contents = try await walk.contents(of: bucket, state, asksShard: Self.isSelfContained(bucket, head))
+        let contents = try await readContents(of: bucket, head, state, today: today)
         if let last, last.day <= today, now < dueTime(after: last, contents) {
             if last.nextDate >= (today + 1) * dayLength { done[bucket.shareHash]?.checkedDay = today }
-            return walk.rest(bucket, until: dueTime(after: last, contents))
+            return rest(bucket, until: dueTime(after: last, contents), today: today)
         }
         guard var rules = head.lifecycle else { return walk.rest(bucket) }
         let began = walk.eventLoop.now
@@ -132,10 +135,28 @@ package final class LifecycleWorker: @unchecked Sendable {
         let result = CompleteRun(day: today, rules: text, contents: contents, nextDate: nextDate, checkedDay: today)
         done[bucket.shareHash] = run.isComplete ? result : nil
         if run.isComplete {
-            walk.rest(bucket, until: dueTime(after: result, contents))
+            rest(bucket, until: dueTime(after: result, contents), today: today)
         } else if run.denial == nil, run.listedRows >= Self.rowsPerDelay, delayed.count < Self.maxRemembered {
             delayed[bucket.shareHash] = (text, run.listedRows / Self.rowsPerDelay)
         }
+    }
+
+    private func readContents(of bucket: TableTarget, _ head: TableHead, _ state: TableState, today: Int64)
+        async throws(OperationError) -> UInt64?
+    {
+        if bucket.share == nil || Self.isSelfContained(bucket, head) {
+            return try await walk.contents(of: bucket, state)
+        }
+        if let known = surveys[bucket.hash], known.day == today { return known.contents }
+        let contents = await walk.contentsOfAllShards(of: bucket, state)
+        if surveys.count >= Self.maxRemembered { surveys.removeAll() }
+        surveys[bucket.hash] = (today, contents)
+        return contents
+    }
+
+    /// A shard is checked every day, because only the sharder would tell it of a change in another table.
+    private func rest(_ bucket: TableTarget, until time: Int64, today: Int64) {
+        walk.rest(bucket, until: bucket.share == nil ? time : min(time, (today + 1) * dayLength))
     }
 
     private func dueTime(after run: CompleteRun, _ contents: UInt64?) -> Int64 {

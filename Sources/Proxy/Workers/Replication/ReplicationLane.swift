@@ -7,8 +7,8 @@ import StorageWire
 /// its event loop.
 ///
 /// It sweeps the backlog from the oldest entry on, again and again. An entry is deleted only after its key is up to
-/// date, so a failure or a crash leaves it for a later sweep. An idle lane of an unsharded bucket sleeps until the
-/// worker visits that again, which it does after a change.
+/// date, so a failure or a crash leaves it for a later sweep. An idle lane sleeps until the worker visits its bucket,
+/// or one of its shards, again.
 final class ReplicationLane {
     /// The entries of one key in one page.
     private struct Batch {
@@ -112,21 +112,30 @@ final class ReplicationLane {
 
     /// Takes on the keys of a table that the worker has found. What it replaces is dropped by a later pass first.
     func add(table: UInt64, keys: KeyRange) {
-        if let known = shares.first(where: { $0.overlaps(keys) }) {
-            if known.lease.table.table == table, known.keys == keys { known.isFound = true }
+        let known = shares.first { $0.overlaps(keys) }
+        if let known, known.lease.table.table == table, known.keys == keys {
+            known.isFound = true
             return
         }
+        // Only a lane that is awake drops shares.
+        if passesAsleep != nil { lastWork = now }
+        guard known == nil else { return }
         let share = ReplicationShare(lease: ReplicationLease(link, table: table, keys: keys, holder: holder))
         shares.insert(share, at: shares.firstIndex { $0.keys.reaches(beyond: keys.after) } ?? shares.endIndex)
     }
 
     /// Drops the shares that the last pass did not find, and stops with the last one.
-    func beginPass() {
+    ///
+    /// - Parameter wasSought: whether that pass has looked for a table.
+    func beginPass(wasSought: (TableTarget) -> Bool) {
         if let passes = passesAsleep {
             passesAsleep = passes + 1
-            guard passes >= Self.maxPassesAsleep else { return }
-            stop()
-            // This removes the lease if the bucket or its rule is gone.
+            let missed = shares.filter { !$0.isFound && wasSought($0.lease.table) }
+            for share in missed { share.lease.removeIfReplaced() }
+            for share in shares { share.isFound = false }
+            if passes >= Self.maxPassesAsleep { stop() }
+            guard passes > 0 && !missed.isEmpty || isStopped else { return }
+            // This stops the lane and removes the leases if the bucket or its rule is gone.
             return loop.executor.spawn { [self] in try? await readRules() }
         }
         for share in shares where !share.isFound || share.lease.isReplaced { share.lease.removeIfReplaced() }
@@ -157,15 +166,18 @@ final class ReplicationLane {
     // MARK: Each second
 
     /// Looks for work at once if the lane is idle. Returns whether it sleeps afterwards.
-    ///
-    /// - Parameter maySleep: whether the worker would notice a new entry in the backlog.
-    func visit(maySleep: Bool) async -> Bool {
-        if passesAsleep != nil || maySleep && timer != nil && isIdle { await tick(maySleep: maySleep) }
+    func visit() async -> Bool {
+        // One look in a pass serves all shards.
+        if passesAsleep == 0, isIdle { return true }
+        if passesAsleep != nil || timer != nil && isIdle { await tick(maySleep: true) }
         return passesAsleep != nil
     }
 
     private var isBusy: Bool { now < lastWork + .minutes(1) }
-    private var isIdle: Bool { !isBusy && running.isEmpty && retries.problem.isEmpty && failedKeys == 0 }
+    /// A long backlog is not counted in every tick, so new entries could hide among those of other nodes.
+    private var isIdle: Bool {
+        !isBusy && running.isEmpty && retries.problem.isEmpty && failedKeys == 0 && backlog.seen <= Self.shortBacklog
+    }
 
     private func startTick() {
         timer = nil
@@ -184,7 +196,11 @@ final class ReplicationLane {
             watchdog?.cancel()
             return
         }
-        if passesAsleep.take() != nil { watch() }
+        if passesAsleep.take() != nil {
+            // Shards that rest are not visited before the next pass.
+            for share in shares { share.isFound = true }
+            watch()
+        }
         scheduleTick()
     }
 

@@ -38,6 +38,9 @@ package final class ReplicationWorker: @unchecked Sendable {
 
     /// A new configuration, or a change of an idle bucket, is noticed within this time.
     private static let maxInterval = TimeAmount.seconds(5)
+    /// A shard's backlog is on other devices. A change that misses its own table is noticed by the totals in the
+    /// bucket's head, or after this time if the sharder does not update them.
+    private static let shardRestSeconds: Int64 = 60
 
     /// - Parameters:
     ///   - interval: between searches for buckets.
@@ -51,7 +54,7 @@ package final class ReplicationWorker: @unchecked Sendable {
         self.source = source
         self.timestamps = timestamps
         walk = ContainerWalk(
-            control, eventLoop: eventLoop, workers: workers, interval: min(interval, Self.maxInterval),
+            control, isUrgent: true, eventLoop: eventLoop, workers: workers, interval: min(interval, Self.maxInterval),
             timestamps: timestamps, source: source)
         walk.loop.objectKeys = keys
     }
@@ -63,7 +66,12 @@ package final class ReplicationWorker: @unchecked Sendable {
                     state.isSharded == (bucket.share != nil)
                 else { return }
                 let facts = ContainerFacts(of: bucket.hash, head: head)
-                if await open(facts, table: bucket.share?.table, keys: keys) { walk.rest(bucket) }
+                // A lane that is awake keeps only the shards that each pass finds.
+                guard await open(facts, table: bucket.share?.table, keys: keys) else {
+                    return walk.wakeShards(of: bucket)
+                }
+                let now = Timestamp(ticks: timestamps.wallTicks()).seconds
+                walk.rest(bucket, until: bucket.share == nil ? .max : now + Self.shardRestSeconds)
             }
         }
     }
@@ -88,7 +96,7 @@ package final class ReplicationWorker: @unchecked Sendable {
 
     /// Ends the lanes that the last pass did not find. Returns whether there can be anything to do.
     private func beginPass() -> Bool {
-        for lane in lanes.values { lane.beginPass() }
+        for lane in lanes.values { lane.beginPass(wasSought: walk.wasSought) }
         dropStoppedLanes()
         let remotes = remotes
         if remotes != knownRemotes { walk.wakeAll() }
@@ -105,8 +113,7 @@ package final class ReplicationWorker: @unchecked Sendable {
             let name = ReplicationLease.name(of: link)
             if let lane = lanes[name], !lane.isStopped {
                 lane.add(table: table ?? ShardLayout.root, keys: keys)
-                // A shard's entries are in a table on other devices.
-                if await !lane.visit(maySleep: table == nil) { allSleep = false }
+                if await !lane.visit() { allSleep = false }
                 continue
             }
             allSleep = false

@@ -42,7 +42,8 @@ package final class ContainerSync: @unchecked Sendable {
     ) {
         self.isSuspended = isSuspended
         walk = ContainerWalk(
-            control, width: Self.containersAtOnce, eventLoop: eventLoop, workers: workers, interval: interval,
+            control, width: Self.containersAtOnce, isUrgent: true, eventLoop: eventLoop, workers: workers,
+            interval: interval,
             timestamps: timestamps, source: source)
     }
 
