@@ -274,7 +274,7 @@ final class ContainerWalk: @unchecked Sendable {
     /// A number that changes with the rows of a worker's share; `nil` if the replicas disagree. It can miss changes that
     /// arrive late and cancel out in the sums.
     ///
-    /// - Parameter whole: the container's state. Its totals are not used for a shard, because they depend on the sharder.
+    /// - Parameter whole: the container's state. A shard ignores its totals, which depend on the sharder.
     func contents(of container: TableTarget, _ whole: TableState) async throws(OperationError) -> UInt64? {
         guard let share = container.share else { return Self.contents(of: [whole], in: whole) }
         let own = try await loop.replicas.read(container.table(share.table, in: loop.cluster))
