@@ -38,6 +38,9 @@ extension ContainerServer {
             reply(to: call, merge(head, into: table, log, access, on: call.eventLoop).map { .table($0) })
         case .putRows(let table, let rows, let isPatient, let access):
             reply(to: call, put(rows, into: table, log, isPatient: isPatient, access, on: call.eventLoop))
+        case .restoreRows(let table, let rows):
+            let stored = put(rows, into: table, log, isPatient: true, .limited, passes: .eviction, on: call.eventLoop)
+            reply(to: call, stored)
         case .bound(let table, let after, let rows):
             log.reply(to: call, inBackground: true) { .body(ByteBuffer(bytes: try log.bound(table, after, rows))) }
         case .writeRate(let table): call.reply(.body(ByteBuffer(integer: writeRates.rate(of: table))))
@@ -79,7 +82,7 @@ extension ContainerServer {
 
     private func put(
         _ rows: [TableRow], into table: TableAddress, _ log: DeviceLog, isPatient: Bool, _ access: ReserveAccess,
-        on eventLoop: any EventLoop
+        passes barrier: RowBarrier? = nil, on eventLoop: any EventLoop
     ) -> EventLoopFuture<StorageReply> {
         // The head is read last: a row that is found in an open table was there before any fence.
         let found = log.workers.run(on: eventLoop, inBackground: isPatient) {
@@ -94,8 +97,7 @@ extension ContainerServer {
             guard standing == .full || isNewOfTwo(table, standing) else {
                 return eventLoop.makeFailedFuture(StorageFailure(.busy, "the partition is not this device's"))
             }
-            // A repair lists an object again whose deletion had reached only the listing, and has been purged there.
-            let writes = missing.map { Write.row(table.key, Row($0), passes: standing == .full ? .eviction : nil) }
+            let writes = missing.map { Write.row(table.key, Row($0), passes: standing == .full ? barrier : nil) }
             return perform(writes, on: log, eventLoop, isPatient: isPatient, reserveAccess: access).flatMap {
                 [self] outcomes in
                 if outcomes.contains(.fenced) { return state(of: table, log, on: eventLoop).map { .table($0) } }

@@ -12,6 +12,9 @@ package enum ShardRequest: Equatable, Sendable {
     case bound(TableAddress, after: [UInt8], rows: Int)
     /// Asks how many writes a second the replica has lately taken. The reply is `body`, with an i64.
     case writeRate(TableAddress)
+    /// As `putRows`, for a repair, which has read the objects: a live row is stored even if a later deletion of it has
+    /// been purged. Only from format level 1.1.
+    case restoreRows(TableAddress, [TableRow])
 
     package static let maxRows = 1_000
     /// Of names and values in one request.
@@ -20,7 +23,7 @@ package enum ShardRequest: Equatable, Sendable {
     package var table: TableAddress {
         switch self {
         case .merge(let table, _, _, _, _), .putRows(let table, _, _, _), .bound(let table, _, _),
-            .writeRate(let table):
+            .writeRate(let table), .restoreRows(let table, _):
             table
         }
     }
@@ -36,13 +39,26 @@ package enum ShardRequest: Equatable, Sendable {
         case .putRows(_, let rows, let isPatient, let access):
             buffer.writeMultipleIntegers(UInt8(2), access.rawValue)
             buffer.write(isPatient)
-            buffer.writeInteger(UInt16(clamping: rows.count))
-            for row in rows { row.encode(into: &buffer) }
+            Self.encode(rows, into: &buffer)
         case .bound(_, let after, let rows):
             buffer.writeMultipleIntegers(UInt8(3), ReserveAccess.none.rawValue, Int64(rows))
             buffer.writeShortBytes(after)
         case .writeRate: buffer.writeMultipleIntegers(UInt8(4), ReserveAccess.none.rawValue)
+        case .restoreRows(_, let rows):
+            buffer.writeMultipleIntegers(UInt8(5), ReserveAccess.none.rawValue)
+            Self.encode(rows, into: &buffer)
         }
+    }
+
+    private static func encode(_ rows: [TableRow], into buffer: inout ByteBuffer) {
+        buffer.writeInteger(UInt16(clamping: rows.count))
+        for row in rows { row.encode(into: &buffer) }
+    }
+
+    private static func rows(from reader: inout WireReader) throws(WireError) -> [TableRow] {
+        var rows: [TableRow] = []
+        for _ in 0..<(try reader.count(limit: maxRows, size: 30)) { rows.append(try TableRow(from: &reader)) }
+        return rows
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -58,13 +74,12 @@ package enum ShardRequest: Equatable, Sendable {
                 try ShardState(from: &reader), access)
         case 2:
             let isPatient = try reader.flag()
-            var rows: [TableRow] = []
-            for _ in 0..<(try reader.count(limit: Self.maxRows, size: 30)) { rows.append(try TableRow(from: &reader)) }
-            self = .putRows(table, rows, isPatient: isPatient, access)
+            self = .putRows(table, try Self.rows(from: &reader), isPatient: isPatient, access)
         case 3:
             let rows = Int(try reader.number(atLeast: 1))
             self = .bound(table, after: try reader.shortBytes(), rows: rows)
         case 4: self = .writeRate(table)
+        case 5: self = .restoreRows(table, try Self.rows(from: &reader))
         default: throw .unsupported("shard request \(kind)")
         }
     }
@@ -82,10 +97,12 @@ package struct ForwardedRows: Sendable {
     /// The device of a fenced replica whose rows no acknowledgement depends on. They go to the corresponding replica
     /// alone, and not to a majority, so that the row of a failed write stays on a minority (decision 99).
     package var sender: UInt16?
+    /// Whether they are sent as `ShardRequest.restoreRows`.
+    package var isRepair: Bool
 
     package init(
         table: PathHash, head: TableHead?, rows: [TableRow], isPatient: Bool, reserveAccess: ReserveAccess,
-        sender: UInt16? = nil
+        sender: UInt16? = nil, isRepair: Bool = false
     ) {
         self.table = table
         self.head = head
@@ -93,5 +110,6 @@ package struct ForwardedRows: Sendable {
         self.isPatient = isPatient
         self.reserveAccess = reserveAccess
         self.sender = sender
+        self.isRepair = isRepair
     }
 }

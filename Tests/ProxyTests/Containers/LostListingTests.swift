@@ -218,6 +218,21 @@ struct LostListingTests {
         try await cluster.stop()
     }
 
+    @Test("a forwarded row that arrives after its deletion was purged stays deleted")
+    func lateForwardedRow() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        let target = cluster.target("gone")
+        cluster.purgeRow(of: target, at: Timestamp(ticks: Clock.ticks(skew: 1_000)))
+        let head = ObjectHead(target, etag: [], size: 1, metadata: ObjectMetadata(contentType: []))
+        let row = TableRow(object: head, policy: 0, timestamp: Timestamp(ticks: Clock.ticks(skew: 0)))
+        let batch = ForwardedRows(
+            table: target.containerHash, head: nil, rows: [row], isPatient: true, reserveAccess: .limited)
+        try await cluster.run { try await $0.replicas.shards.deliver(batch) }
+        #expect(await cluster.list() == [])
+        try await cluster.stop()
+    }
+
     @Test("a deleted bucket stays deleted, although an object was left behind", arguments: [false, true])
     func deletedBucket(isTableLost: Bool) async throws {
         let cluster = try await TestCluster()

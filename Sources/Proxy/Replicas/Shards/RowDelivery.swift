@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import Ring
 import StorageWire
@@ -99,8 +100,10 @@ final class RowDelivery {
             devices = [devices[place % devices.count]]
         }
         let timeout = batch.isPatient ? loop.limits.commitTimeout : loop.limits.readTimeout
+        let restores = batch.isRepair && loop.cluster.formats >= .release1Point1
         loop.askMajority(of: devices, timeout: timeout) { [batch] device in
             let address = TableAddress(device: device, kind: .container, hash: table)
+            if restores { return .replication(.shard(.restoreRows(address, group))) }
             return .replication(.shard(.putRows(address, group, isPatient: batch.isPatient, batch.reserveAccess)))
         } check: { reply in
             if case .stored = reply { return nil }

@@ -117,7 +117,7 @@ final class BucketRebuild {
         guard !rows.isEmpty else { return }
         let batch = ForwardedRows(
             table: before.target.hash, head: nil, rows: rows.sorted { $0.name.lexicographicallyPrecedes($1.name) },
-            isPatient: true, reserveAccess: .limited)
+            isPatient: true, reserveAccess: .limited, isRepair: true)
         try proxy.run { try await $0.replicas.shards.deliver(batch) }
     }
 
