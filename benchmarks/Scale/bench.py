@@ -186,6 +186,9 @@ def huge(options: argparse.Namespace) -> Figures:
                 end = min(first + 500_000, count)
                 one.each("PUT", range(first, end))
                 print(f"{end:,} of {count:,} objects written", file=sys.stderr, flush=True)
+            # Tables are still being replaced now. The second check is of a bucket at rest.
+            check_listing(one, count)
+            print(f"{count:,} objects listed as written", file=sys.stderr, flush=True)
         large.wait_until_idle()
         found: Figures = {"objects": options.huge_objects}
         for method in ("GET", "PUT", "DELETE"):
