@@ -19,6 +19,8 @@ package struct ObjectEntry: Sendable {
     package var isLatest = true
     /// The listed time, since 1970. `modified` is rounded up.
     var milliseconds: Int64 = 0
+    /// What a `SourceStore` that has listed it needs to read it.
+    var handle: (any Sendable)?
 
     /// 1 PiB, far above S3's limit, so that offsets cannot overflow.
     private static let maxSize: Int64 = 1 << 50
@@ -50,6 +52,8 @@ package struct ObjectEntry: Sendable {
 /// The versions and delete markers of one key, in the endpoint's order: the newest first.
 struct ObjectHistory: Sendable {
     var entries: [ObjectEntry] = []
+    /// Why the versions of a key that exists are not known.
+    var failure: String?
 
     /// `nil` if the object is deleted.
     var current: ObjectEntry? { entries.first { $0.isLatest && $0.kind == .object } }
