@@ -77,6 +77,17 @@ extension Gate {
         return LinkKeySlot.sync.key(of: container.head, opening: pass, request.gateway.users)
     }
 
+    /// The id of the version that had this one at MinIO; `nil` if there is none.
+    package func findVersion(_ source: SourceVersion, of key: [UInt8], in bucket: ContainerFacts) async throws
+        -> VersionID?
+    {
+        guard bucket.hasVersions, key.count <= request.constraints.maxObjectNameLength, !key.contains(0) else {
+            return nil
+        }
+        guard let plan = bucket.plan(for: key, in: request.cluster) else { throw OperationError(.unknownPolicy) }
+        return try await VersionedKey(request.loop, plan).find(source)
+    }
+
     // MARK: For decisions
 
     func lookUp(_ fact: AccessFacts.Missing, for access: AccessRequest, _ facts: inout AccessFacts) async throws {
@@ -92,6 +103,8 @@ extension Gate {
             try await request.learn(.namesInAccount(account))
             facts.acceptsNames = request.gateway.users.acceptsNames(in: account, now: request.gateway.now())
         case .tags(let version): facts.tags.append((version, try await findObject(version, access, bucket)?.tagSet))
+        case .sourceVersion(let id):
+            facts.sourceVersion = .some(try await findObject(.version(id), access, bucket)?.sourceVersion)
         case .uploadEncryption(let id):
             facts.uploadEncryption = .some(nil)
             guard UploadName.isID(id), let target = try target(of: access, in: bucket) else { return }

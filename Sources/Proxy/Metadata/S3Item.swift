@@ -42,6 +42,8 @@ package enum S3Item {
     package static let sourceKey = Array("s3-source-key".utf8)
     /// Of an imported object or delete marker: see `ReplicaDescription.importMark`.
     package static let importMark = Array("s3-import".utf8)
+    /// Of an imported version or delete marker, and of its replicas: see `SourceVersion`.
+    package static let sourceVersion = Array("s3-source-version".utf8)
     /// Of a bucket: see `ReplicationPeers`.
     static let replicationPeers = Array("s3-replication-peers".utf8)
     /// Of a version: see `ChangeTimes`.

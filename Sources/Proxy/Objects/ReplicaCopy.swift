@@ -153,7 +153,8 @@ struct ReplicaCopy {
     ) -> RuleDenial? {
         // An existing copy follows the tags of its source, also those that deny access to it.
         let readsData = existing == nil && !object.isDeleteMarker
-        return destination.denials.denial(toRead: order.key, version: version, tags: readsData ? object.tagSet : nil)
+        let tags = readsData ? object.tagSet : nil
+        return destination.denials.denial(toRead: order.key, version: version, or: object.sourceVersion, tags: tags)
             ?? destination.denials.denial(toWrite: object, over: existing, key: order.key, in: destination.facts)
     }
 

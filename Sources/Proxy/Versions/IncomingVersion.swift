@@ -91,6 +91,7 @@ struct IncomingVersion {
         }
         return description.applied(to: head)
             .with(S3Item.sourceKey, description.isImport ? nil : description.sourceKey)
+            .with(S3Item.sourceVersion, description.sourceVersion?.text)
             .with(S3Item.importMark, description.isImport ? description.importMark : nil)
     }
 

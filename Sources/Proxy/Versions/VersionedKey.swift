@@ -7,6 +7,8 @@ struct VersionedKey {
 
     /// How many of the newest rows are read, because a row can outlast its version for a moment.
     private static let maxCandidates = 16
+    /// A `SourceVersion` is looked for among the oldest versions: in this many pages of this size.
+    private static let sourceSearch = (maxPages: 100, pageSize: 1000)
 
     init(_ loop: ProxyLoop, _ plan: WritePlan) {
         self.loop = loop
@@ -23,6 +25,30 @@ struct VersionedKey {
         let found = try await loop.records.lookUp(plan.key.version(id))
         guard let record = found.record else { return found.lastChange == .never ? .missing : .deleted }
         return .found(StoredVersion(id: id, record: record))
+    }
+
+    /// The id of the version that was migrated with this UUID; `nil` if there is none.
+    func find(_ source: SourceVersion) async throws(OperationError) -> VersionID? {
+        let (table, tieBreak) = (table, source.tieBreak)
+        var query = query(table, limit: Self.sourceSearch.pageSize)
+        query.reverse = true
+        // A row that has outlasted its version. A deletion that is repeated removes it.
+        var deleted: VersionID?
+        for _ in 0..<Self.sourceSearch.maxPages {
+            let page = try await loop.replicas.page(table, query)
+            for row in page.rows {
+                guard let id = VersionName.split(row.name)?.id, id.tieBreak == tieBreak else { continue }
+                switch try await find(id) {
+                case .found(let version): if version.head.sourceVersion == source { return id }
+                case .deleted: deleted = id
+                case .missing: continue
+                }
+            }
+            guard let next = page.next else { break }
+            query.marker = next
+            await loop.yield()
+        }
+        return deleted
     }
 
     /// The highest listed ids, in descending order.

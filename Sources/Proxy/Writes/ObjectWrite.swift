@@ -172,7 +172,7 @@ package final class ObjectWrite {
         let isReference = metadata.isReference
         func isInherited(_ item: MetadataItem) -> Bool {
             item.name == S3Item.replication || item.name == S3Item.replicaOrigin || item.name == S3Item.sourceKey
-                || item.name == S3Item.encryption && !isReference
+                || item.name == S3Item.sourceVersion || item.name == S3Item.encryption && !isReference
         }
         if stored.items.contains(where: isInherited) { stored.items.removeAll(where: isInherited) }
         if let origin = plan.replicaOrigin {

@@ -197,7 +197,8 @@ struct PolicyCondition: Sendable {
                 return context.budget.spend(text.count * Self.stepsPerByte) && matches(text)
             } != isNegated
         }
-        return switch quantifier {
+        // The two ids of a migrated version are one value, so that neither of them escapes a condition on the other.
+        return switch key == "s3:versionid" ? nil : quantifier {
         case .all: present.allSatisfy(holds)
         case .any: present.contains(where: holds)
         // Of several values a negation has to hold for each.

@@ -198,7 +198,9 @@ extension ReplicaImport.Version {
 
 /// What replication has noted with a copy; see `Documentation/formats/replica.md`.
 extension ObjectHead {
-    private static let notes = ["x-amz-meta-ringfort-origin", "x-amz-meta-ringfort-source-key"]
+    private static let notes = [
+        "x-amz-meta-ringfort-origin", "x-amz-meta-ringfort-source-key", "x-amz-meta-ringfort-source-version",
+    ]
 
     fileprivate var origin: (bucket: String, id: VersionStamp?)? {
         guard let text = response.header("x-ringfort-origin") ?? response.header(Self.notes[0]) else { return nil }
@@ -216,6 +218,9 @@ extension ObjectHead {
         let noted = response.bytes(of: "x-ringfort-source-key") ?? response.bytes(of: Self.notes[1])
         return noted.flatMap(S3Escaping.decoded)?.text
     }
+
+    /// The id that the original had at MinIO.
+    var sourceVersion: String? { response.header("x-ringfort-source-version") ?? response.header(Self.notes[2]) }
 
     /// The copy's headers without those notes, and with the original's encryption in place of the remote's.
     ///

@@ -139,6 +139,9 @@ struct VersionImport: Sendable {
     /// - Parameter head: `nil` for a delete marker.
     private func identity(_ head: ObjectHead?) throws -> [HTTPField] {
         var fields = [origin]
+        if let uuid = recovered == nil ? entry.minIOVersionID : head?.sourceVersion {
+            fields.append(HTTPField("x-ringfort-source-version", uuid))
+        }
         // Dated before any change that a client makes here.
         var changes: [String] = []
         if let head, recovered?.keepsLock ?? true { fields += try Self.lock(of: head, &changes) }
@@ -340,5 +343,15 @@ struct VersionImport: Sendable {
         }
         guard let etag = response.header("ETag") else { throw S3Failure.malformed("it lacks an ETag") }
         return etag
+    }
+}
+
+extension ObjectEntry {
+    /// Its version id, if that is a UUID as MinIO writes them.
+    fileprivate var minIOVersionID: String? {
+        guard let groups = versionID?.split(separator: "-", omittingEmptySubsequences: false),
+            groups.map(\.count) == [8, 4, 4, 4, 12], groups.joined().allSatisfy("0123456789abcdef".contains)
+        else { return nil }
+        return versionID
     }
 }

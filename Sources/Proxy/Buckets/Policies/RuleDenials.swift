@@ -81,7 +81,7 @@ struct RuleDenials {
     ///   - values: of the request's condition keys that are known; an empty one is absent.
     func denial(
         of actions: [String], in bucket: ContainerFacts? = nil, key: [UInt8]? = nil, tags: TagSet? = nil,
-        values: [String: [UInt8]] = [:]
+        values: [String: [UInt8]] = [:], sourceVersion: SourceVersion? = nil
     ) -> RuleDenial? {
         guard var subject else { return nil }
         let (head, policy) = bucket.map { ($0.head, $0.policy) } ?? (source, sourcePolicy)
@@ -94,6 +94,7 @@ struct RuleDenials {
         for name in RuleAuthor.connectionKeys { known[name] = author.connection.map { $0[name] ?? [] } }
         func denies(_ action: String, to subject: PolicySubject, by policy: BucketPolicy?) -> Bool {
             var denials = PolicyDenials([subject], in: head, policy: policy, now: now)
+            denials.sourceVersion = sourceVersion
             denials.ignoresKey = { [known] name in
                 known[name] == nil && PolicyDenials.describesRequest(name, tags != nil)
             }
@@ -121,11 +122,12 @@ struct RuleDenials {
     // MARK: Replication
 
     /// - Parameter tags: `nil` if the object's data is not read, as for a delete marker.
-    func denial(toRead key: [UInt8], version: VersionID? = nil, in bucket: ContainerFacts? = nil, tags: TagSet?)
-        -> RuleDenial?
-    {
+    func denial(
+        toRead key: [UInt8], version: VersionID? = nil, or source: SourceVersion? = nil,
+        in bucket: ContainerFacts? = nil, tags: TagSet?
+    ) -> RuleDenial? {
         let values = version.map { ["s3:versionid": $0.s3Text] } ?? [:]
-        return denial(of: Self.reads, in: bucket, key: key, tags: tags, values: values)
+        return denial(of: Self.reads, in: bucket, key: key, tags: tags, values: values, sourceVersion: source)
     }
 
     /// A replica needs what a client would need to write the same.

@@ -15,8 +15,11 @@ extension AccessDecision {
         let denials = denials(access.account, access.bucket, bucket?.head, bucket?.policy, context)
         guard let key = access.key else { return access.name.flatMap { denial(of: $0, access, by: denials, context) } }
         for (name, version) in denials.isEmpty ? [] : objectActions(of: access) {
-            var access = access
+            var (access, denials) = (access, denials)
             if name.hasSuffix("Version") { access.conditions["s3:versionid"] = version?.s3Text ?? Array("null".utf8) }
+            if let version, bucket != nil, denials.looks(at: "s3:versionid") {
+                denials.sourceVersion = try facts.need(facts.sourceVersion, .sourceVersion(version))
+            }
             let tags = denials.needsTags && bucket != nil ? try facts.tags(of: version.map { .version($0) }) : nil
             if let denial = denial(of: name, access, tags: tags, by: denials, context) { return denial }
         }

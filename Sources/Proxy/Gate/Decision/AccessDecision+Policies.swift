@@ -49,7 +49,12 @@ extension AccessDecision {
             ofUpload = .some(try facts.need(facts.uploadEncryption, .uploadEncryption(upload)))
         }
         let tags = looks(at: existingTag) ? try facts.tags(of: access.version) : nil
+        var versionIDs: [[UInt8]]?
+        if case .version(let id)? = access.version, looks(at: "s3:versionid") {
+            versionIDs = try facts.need(facts.sourceVersion, .sourceVersion(id)).map { [$0.text, id.text] }
+        }
         return { key in
+            if let versionIDs, key == "s3:versionid" { return versionIDs }
             if let value = access.conditions[key] { return [value] }
             if key == "s3:resourceaccount" || key == "aws:resourceaccount" { return [access.account] }
             if key.hasPrefix(existingTag) { return .some(tags?.values(named: key.dropFirst(existingTag.count))) }

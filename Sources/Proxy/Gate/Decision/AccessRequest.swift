@@ -52,6 +52,7 @@ struct AccessFacts {
         /// Of a version, or for `nil` of the current one.
         case tags(VersionChoice?)
         case uploadEncryption([UInt8])
+        case sourceVersion(VersionID)
         /// The container that keeps the bucket's old versions.
         case archive([UInt8])
     }
@@ -62,6 +63,8 @@ struct AccessFacts {
     var acceptsNames: Bool?
     var tags: [(version: VersionChoice?, tags: TagSet?)] = []
     var uploadEncryption: Encryption??
+    /// Of the version that the request names.
+    var sourceVersion: SourceVersion??
     var archive: ContainerFacts??
     /// Kept, so that a second round does not spend the `MatchBudget` again.
     var verdict: PolicyVerdict?

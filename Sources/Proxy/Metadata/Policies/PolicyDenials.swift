@@ -17,6 +17,8 @@ struct PolicyDenials {
     let now: Timestamp
     /// See `PolicyQuestion.ignoresKey`.
     var ignoresKey: ((String) -> Bool)?
+    /// A second value of `s3:versionid`.
+    var sourceVersion: SourceVersion?
 
     private static let existingTag = "s3:existingobjecttag/"
 
@@ -31,9 +33,10 @@ struct PolicyDenials {
     var isEmpty: Bool { !(policy?.hasDenials ?? false) && !subjects.contains(where: \.hasPolicies) }
 
     /// Whether `denies` needs the tags of the object.
-    var needsTags: Bool {
-        policy?.looks(at: Self.existingTag) ?? false
-            || subjects.contains { $0.policies?.looks(at: Self.existingTag) ?? false }
+    var needsTags: Bool { looks(at: Self.existingTag) }
+
+    func looks(at key: String) -> Bool {
+        policy?.looks(at: key) ?? false || subjects.contains { $0.policies?.looks(at: key) ?? false }
     }
 
     /// - Parameters:
@@ -47,7 +50,10 @@ struct PolicyDenials {
         let resource = bucket + (key.map { [UInt8(ascii: "/")] + $0 } ?? [])
         return subjects.contains { subject in
             var question = PolicyQuestion(action: "s3:" + action, resource: resource, caller: subject.caller) { key in
-                subject.conditionValues(key) ?? conditionValues(key, tags) ?? requestValue(key).map { [$0] }
+                if let sourceVersion, key == "s3:versionid", let own = requestValue(key) {
+                    return [sourceVersion.text, own]
+                }
+                return subject.conditionValues(key) ?? conditionValues(key, tags) ?? requestValue(key).map { [$0] }
             }
             question.budget = budget
             question.ignoresKey = ignoresKey

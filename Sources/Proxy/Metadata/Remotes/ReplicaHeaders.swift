@@ -10,11 +10,13 @@ struct ReplicaHeaders {
     let tags: [UInt8]
     private let encryption: Encryption?
     private let sourceKey: [UInt8]?
+    private let sourceVersion: SourceVersion?
     private let isReplica: Bool
 
     private static let userPrefix = "x-amz-meta-"
     /// The limit of S3 for the names and values of user metadata together.
     private static let maxUserBytes = 2048
+    private static let notes = [ReplicaOrigin.metadataHeader, ReplicaOrigin.keyHeader, ReplicaOrigin.versionHeader]
     private static let standard: [StaticString] = [
         "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires",
     ]
@@ -26,6 +28,7 @@ struct ReplicaHeaders {
         encryption = object.bodyLock?.method
         isReplica = object.isReplica
         sourceKey = Self.sourceKey(of: object)
+        sourceVersion = object.sourceVersion
     }
 
     /// See `S3Item.sourceKey`. By this a version returns under its key after its site was lost.
@@ -46,8 +49,7 @@ struct ReplicaHeaders {
         // Names outside ASCII exist only in the Swift API.
         guard item.name.hasPrefixIgnoringCase(prefix), item.name.allSatisfy({ $0 < 128 }) else { return nil }
         let name = Array(userPrefix.utf8) + item.name.dropFirst(prefix.utf8CodeUnitCount).map(ASCII.lower)
-        guard !name.elementsEqual(ReplicaOrigin.metadataHeader.utf8), !name.elementsEqual(ReplicaOrigin.keyHeader.utf8)
-        else { return nil }
+        guard !notes.contains(where: { name.elementsEqual($0.utf8) }) else { return nil }
         return MetadataItem(name: name, value: EncodedWords.encoded(item.value))
     }
 
@@ -90,7 +92,8 @@ struct ReplicaHeaders {
     func all(origin: String, encryption: [MetadataItem]) -> [MetadataItem] {
         var headers = attributes + [MetadataItem(ReplicaOrigin.header, origin)]
         let key = sourceKey.map { MetadataItem(name: Array(ReplicaOrigin.keyHeader.utf8), value: $0) }
-        for case let note? in [MetadataItem(ReplicaOrigin.metadataHeader, origin), key] {
+        let version = sourceVersion.map { MetadataItem(name: Array(ReplicaOrigin.versionHeader.utf8), value: $0.text) }
+        for case let note? in [MetadataItem(ReplicaOrigin.metadataHeader, origin), key, version] {
             let user = (headers + [note]).filter { $0.name.starts(with: Self.userPrefix.utf8) }
             if user.reduce(0, { $0 + $1.name.count + $1.value.count }) <= Self.maxUserBytes { headers.append(note) }
         }

@@ -11,6 +11,8 @@ package enum ReplicaOrigin {
     static let metadataHeader = "x-amz-meta-ringfort-origin"
     /// `S3Item.sourceKey` at other stores.
     static let keyHeader = "x-amz-meta-ringfort-source-key"
+    /// `S3Item.sourceVersion` at other stores.
+    static let versionHeader = "x-amz-meta-ringfort-source-version"
     private static let storedMetadata = Array("X-Object-Meta-Ringfort-Origin".utf8)
     private static let maxLength = 128
 

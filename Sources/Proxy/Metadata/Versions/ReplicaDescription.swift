@@ -27,6 +27,7 @@ package struct ReplicaDescription: Equatable, Sendable {
     package var ciphertext: Ciphertext?
     /// See `S3Item.sourceKey`.
     var sourceKey: [UInt8]?
+    package var sourceVersion: SourceVersion?
     /// The text by which a later import recognizes its own copy. The store only keeps it.
     package var importMark: [UInt8]?
 
@@ -70,7 +71,7 @@ package struct ReplicaDescription: Equatable, Sendable {
             ("origin", origin), ("modified", modified.map { SwiftTimestamp.header($0.ticks) }),
             ("retention", retention?.stored), ("legal-hold", legalHold), ("pointer", pointer?.text),
             ("changes", changes.stored), ("flags", flags.isEmpty ? nil : Array(words.utf8)),
-            ("ciphertext", ciphertext?.text), ("source-key", sourceKey),
+            ("ciphertext", ciphertext?.text), ("source-key", sourceKey), ("source-version", sourceVersion?.text),
         ]
         return values.compactMap { name, value in
             value.map { MetadataItem(name: Array("x-ringfort-\(name)".utf8), value: $0) }
@@ -108,6 +109,13 @@ extension ReplicaDescription {
         ciphertext = try read("x-ringfort-ciphertext") { Ciphertext(parsing: $0) }
         sourceKey = try read("x-ringfort-source-key") { text in
             (1...Self.maxSourceKeyLength).contains(text.count) && text.allSatisfy { 33..<127 ~= $0 } ? text : nil
+        }
+        if let text = fields.value(of: "x-ringfort-source-version") {
+            sourceVersion = SourceVersion(parsing: text).flatMap { $0.fits(source.version) ? $0 : nil }
+            // A replica or a recovery may have had to change the id, which is no reason to refuse the version.
+            guard sourceVersion != nil || sender != Self.importer else {
+                throw S3Error(.invalidArgument, "x-ringfort-source-version does not fit the id in x-ringfort-origin.")
+            }
         }
         importMark = try read("x-ringfort-import") { text in
             (1...Self.maxImportMarkLength).contains(text.count) && text.allSatisfy { 32..<127 ~= $0 } ? text : nil

@@ -40,7 +40,6 @@ package struct VersionID: Hashable, Sendable {
     }
 
     package var text: [UInt8] {
-        let tieBreak = timestamp.rawValue & ((1 << Timestamp.tieBreakBits) - 1)
         let ticks = SwiftTimestamp.header(timestamp.ticks)
         guard tieBreak != 0 else { return ticks }
         let digits = (UInt64.bitWidth - tieBreak.leadingZeroBitCount + 3) / 4

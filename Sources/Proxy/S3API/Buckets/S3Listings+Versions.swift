@@ -10,7 +10,7 @@ extension S3Listings {
     static func listVersions(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let parameters = request.s3.parameters
         let query = try S3ListQuery(parameters)
-        var marker = try versionMarker(in: parameters, query)
+        var marker = try await versionMarker(in: parameters, query, permit)
         var writer = VersionWriter(permit, query.encoding)
         // The page begins among a key's versions, so that key's version `null` may have been on an earlier one.
         if let key = marker?.interrupted {
@@ -44,8 +44,8 @@ extension S3Listings {
         return request.response(xml: xml.finish())
     }
 
-    private static func versionMarker(in parameters: QueryParameters, _ query: S3ListQuery) throws(S3Error)
-        -> VersionListing.Marker?
+    private static func versionMarker(in parameters: QueryParameters, _ query: S3ListQuery, _ permit: BucketPermit)
+        async throws -> VersionListing.Marker?
     {
         let key = Array(parameters.value(of: "key-marker") ?? [])
         guard let text = parameters.value(of: "version-id-marker"), !text.isEmpty else {
@@ -54,9 +54,13 @@ extension S3Listings {
         guard !key.isEmpty else {
             throw S3Error(.invalidArgument, "A version-id marker cannot be specified without a key marker.")
         }
-        if text.equals("null") { return .unversioned(key) }
-        guard let id = VersionID(parsing: text) else { throw S3Error(.invalidArgument, "Invalid version id specified") }
-        return .version(key, id)
+        guard let bucket = permit.facts else { throw OperationError(.notFound) }
+        // After an unknown UUID the listing goes on with the key's newest version, as at MinIO.
+        switch try await RequestedVersion(parsing: text)?.resolved(for: key, in: bucket, permit.request) {
+        case .unversioned?: return .unversioned(key)
+        case .version(let id)?: return .version(key, id)
+        case nil: throw S3Error(.invalidArgument, "Invalid version id specified")
+        }
     }
 
     /// Returns one item more than the limit, if there are as many.

@@ -8,7 +8,7 @@ import StorageWire
 struct CopySource {
     var bucket: [UInt8]
     var key: [UInt8]
-    var version: VersionChoice?
+    var version: RequestedVersion?
 
     init(_ head: RequestHead, constraints: Constraints) throws(S3Error) {
         let text = head.value(of: "x-amz-copy-source") ?? []
@@ -22,13 +22,8 @@ struct CopySource {
                 throw S3Error(.invalidArgument, "Unsupported copy source parameter.", details: invalid.details)
             }
             path = text[..<mark]
-            let id = text[(mark + query.count)...]
-            if id.equals("null") {
-                version = .unversioned
-            } else {
-                guard let id = VersionID(parsing: id) else { throw invalid }
-                version = .version(id)
-            }
+            version = RequestedVersion(parsing: text[(mark + query.count)...])
+            guard version != nil else { throw invalid }
         }
         let slash = UInt8(ascii: "/")
         let decoded = Self.decoded(path)
@@ -66,14 +61,21 @@ extension CopySource {
 
     /// Finds the source if the requester may read it, behind its pointer and its symlinks.
     func find(_ request: ProxyRequest, _ options: ReadOptions) async throws -> FoundObject {
-        guard let found = try await request.gate.bucket(named: bucket)?.head else {
+        guard let facts = try await request.gate.bucket(named: bucket) else {
             throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", bucket)])
         }
+        let found = facts.head
         let expected = request.head.value(of: "x-amz-source-expected-bucket-owner")
         guard expected == nil || expected == found.account else { throw S3Error(.accessDenied) }
         let name = ObjectName(
             account: found.account, container: found.container, object: try found.dialect.requireKey(key))
-        let permit = try await request.gate.permit(.getObject, on: name, version: version)
+        let resolved = try await version?.resolved(for: name.object, in: facts, request)
+        let isInvalid = version != nil && resolved == nil
+        let permit = try await request.gate.permit(
+            .getObject, on: name, version: isInvalid ? .version(.absent) : resolved)
+        // Only those who have access learn whether a UUID names a version.
+        guard !isInvalid else { throw S3Error(.invalidArgument, "Invalid version id specified") }
+        guard resolved != .version(.absent) else { throw S3Error(.noSuchVersion) }
         return try await permit.findSourceOfCopy(options)
     }
 

@@ -154,7 +154,7 @@ private final class CopyReply {
     let encryption: Encryption?
     private let isPart: Bool
     private var copy: ObjectCopy?
-    private var sourceVersion: VersionID?
+    private var sourceVersion: [UInt8]?
 
     /// - Parameter encryption: that of the request, or of the multipart upload.
     init(_ request: ProxyRequest, encryption: Encryption?, isPart: Bool) {
@@ -171,7 +171,8 @@ private final class CopyReply {
     func find(_ source: CopySource, _ options: ReadOptions) async throws -> FoundObject {
         let object = try await source.find(request, options)
         // A version is stored under a name that has its ID, whether or not the request named it.
-        sourceVersion = VersionName.decode(object.head.object)?.id
+        sourceVersion = VersionName.decode(object.head.object)?.id.s3Text
+        if case .source(let named)? = source.version { sourceVersion = named.text }
         return object
     }
 
@@ -199,6 +200,6 @@ private final class CopyReply {
 
     private func addHeaders(to headers: inout ResponseHeaders) {
         headers.add(encryption ?? (isPart ? nil : copy?.encryption), nil)
-        if let sourceVersion { headers.append("x-amz-copy-source-version-id", bytes: sourceVersion.s3Text) }
+        if let sourceVersion { headers.append("x-amz-copy-source-version-id", bytes: sourceVersion) }
     }
 }

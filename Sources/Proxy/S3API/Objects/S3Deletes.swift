@@ -26,11 +26,11 @@ enum S3Deletes {
             condition = try DeleteCondition(object)
         }
 
-        func parsedVersion() throws(S3Error) -> VersionChoice? {
+        func findVersion(in bucket: ContainerFacts, _ request: ProxyRequest) async throws -> VersionChoice? {
             guard let version, !version.isEmpty else { return nil }
-            if version.equals("null") { return .unversioned }
-            guard let id = VersionID(parsing: version) else { throw S3Error(.noSuchVersion) }
-            return .version(id)
+            let found = try await RequestedVersion(parsing: version[...])?.resolved(for: key, in: bucket, request)
+            guard let found else { throw S3Error(.noSuchVersion) }
+            return found
         }
     }
 
@@ -98,7 +98,8 @@ enum S3Deletes {
             try request.checkConnected()
             guard item.key.count <= request.constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
             guard !item.key.isEmpty, !item.key.contains(0) else { throw S3Error(.invalidArgument) }
-            let permit = try await pending.permitDeletion(of: item.key, version: item.parsedVersion())
+            let version = try await item.findVersion(in: pending.bucket, request)
+            let permit = try await pending.permitDeletion(of: item.key, version: version)
             return .success(try await S3Deletion(permit: permit, condition: item.condition).run())
         } catch {
             return .failure(request.s3.error(for: error, of: request))

@@ -22,6 +22,7 @@ struct S3Deletion {
         do {
             switch permit.version {
             case nil: return try await removeCurrent()
+            case .version(.absent)?: return Deleted()
             case .version(let id)?: return try await remove(.version(id))
             case .unversioned?: return try await permit.deletion.mayHaveVersions() ? remove(.null) : removeCurrent()
             }

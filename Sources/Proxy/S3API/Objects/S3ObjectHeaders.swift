@@ -81,6 +81,7 @@ enum S3ObjectHeaders {
             case S3Item.replication: headers.append("x-amz-replication-status", bytes: item.value)
             case S3Item.replicaOrigin: headers.append("x-ringfort-origin", bytes: item.value)
             case S3Item.sourceKey: headers.append("x-ringfort-source-key", bytes: item.value)
+            case S3Item.sourceVersion: headers.append("x-ringfort-source-version", bytes: item.value)
             case S3Item.retention: for field in object.head.retention?.fields ?? [] { headers.append(field) }
             case S3Item.legalHold: headers.append("x-amz-object-lock-legal-hold", bytes: item.value)
             case S3Item.encryption:

@@ -107,7 +107,8 @@ enum S3ObjectRead {
         }
         if let version = permit.version {
             request.versionID = nil
-            return S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", version.text)])
+            let name = request.s3.sourceVersion?.name.text ?? version.text
+            return S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", name)])
         }
         // Tells an object that was deleted from one that never was.
         let marker =

@@ -27,6 +27,9 @@ final class S3Call: APICall {
     /// The tags in the request's body; `nil` if they are in a header.
     var newTags: TagSet?
 
+    /// Set if `versionId` is a UUID: that, and the version that it stands for.
+    var sourceVersion: (name: SourceVersion, version: VersionChoice)?
+
     var replicaOrigin: [UInt8]?
     var replica: IncomingReplica?
     var unversionedImport: IncomingReplica?
@@ -58,6 +61,7 @@ final class S3Call: APICall {
     var version: VersionChoice? {
         get throws(S3Error) {
             guard let text = parameters.value(of: "versionId") else { return nil }
+            if let sourceVersion { return sourceVersion.version }
             if text.equals("null") { return .unversioned }
             guard let id = VersionID(parsing: text) else {
                 throw S3Error(
@@ -92,6 +96,10 @@ final class S3Call: APICall {
         headers.append("x-amz-request-id", bytes: request.transactionID)
         headers.append("x-amz-id-2", bytes: request.transactionID)
         guard let versionID = request.versionID else { return }
+        if let sourceVersion, sourceVersion.version.text == versionID {
+            guard sourceVersion.version != .version(.absent) else { return }
+            return headers.append("x-amz-version-id", bytes: sourceVersion.name.text)
+        }
         // An older `NullVersion` goes by its id.
         let isNamed = parameters.value(of: "versionId")?.elementsEqual(versionID) ?? false
         headers.append(
@@ -133,6 +141,9 @@ final class S3Call: APICall {
         switch error.kind {
         case .unauthenticated, .forbidden: return S3Error(.accessDenied)
         case .notFound:
+            if let sourceVersion, sourceVersion.version == .version(.absent) {
+                return S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", sourceVersion.name.text)])
+            }
             if request.bucket != nil, let key = address.key {
                 return S3Error(.noSuchKey, details: [S3Error.Detail("Key", key)])
             }

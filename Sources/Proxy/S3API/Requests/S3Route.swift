@@ -155,6 +155,12 @@ final class S3Route: Sendable {
             call.address.key = try bucket.dialect.requireKey(key)
         }
         try request.gate.enter(bucket, key: call.address.key, isForm: isForm)
+        if !call.parameters.isEmpty, let key = call.address.key,
+            let source = call.parameters.value(of: "versionId").flatMap({ SourceVersion(parsing: $0) })
+        {
+            let version = try await RequestedVersion.source(source).resolved(for: key, in: bucket, request)
+            call.sourceVersion = version.map { (source, $0) }
+        }
         if bucket.hasVersions, let origin = request.head.value(of: "x-ringfort-origin"),
             bucket.versioning == .kept || ReplicaOrigin.keepsID(origin)
         {

@@ -183,7 +183,7 @@ final class KeyReplication {
             return try await giveUp(version, after: ReplicationFailure(.permanent, reason))
         }
         let tags = version.isMarker ? nil : object.tagSet
-        if let denial = link.denials.denial(toRead: key, version: version.id, tags: tags) {
+        if let denial = link.denials.denial(toRead: key, version: version.id, or: object.sourceVersion, tags: tags) {
             let hasCopy = earlier.state == .copied || !earlier.replaced.isEmpty
             return try await giveUp(version, after: ReplicationFailure(denial, hasCopy: hasCopy))
         }

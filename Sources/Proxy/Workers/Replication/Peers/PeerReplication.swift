@@ -185,6 +185,7 @@ final class PeerReplication {
         description.legalHold = object.item(S3Item.legalHold)
         description.changes = object.changeTimes
         description.sourceKey = ReplicaHeaders.sourceKey(of: object)
+        description.sourceVersion = object.sourceVersion
         description.pointer = object.recordedPointer.map(history.translated)
         if description.pointer == .nothing, !peer.scope.includesMarkers { description.pointer = nil }
         if object.isReplica { description.flags.insert(.replica) }

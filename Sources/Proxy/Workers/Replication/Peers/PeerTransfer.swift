@@ -37,7 +37,8 @@ final class PeerTransfer {
         guard object.link == nil else { return try giveUp(after: ReplicationFailure(.permanent, "it is a symlink")) }
         // An existing copy gets its source's tags, also those that restrict access to it.
         let tags = sendsBytes && !object.isDeleteMarker ? object.tagSet : nil
-        if let denial = peer.link.denials.denial(toRead: peer.key, version: version.id, tags: tags) {
+        let source = object.sourceVersion
+        if let denial = peer.link.denials.denial(toRead: peer.key, version: version.id, or: source, tags: tags) {
             return try giveUp(after: ReplicationFailure(denial, hasCopy: hasCopy || object.isReplica))
         }
         try await peer.bucket.readEncryption(if: headers.isEncrypted)
