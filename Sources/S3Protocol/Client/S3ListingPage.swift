@@ -13,6 +13,7 @@ package struct S3ListingPage: Sendable {
         /// With its quotation marks.
         package let etag: String?
         package let lastModified: String?
+        package let storageClass: String?
     }
 
     /// Why a listing cannot be used.
@@ -79,7 +80,7 @@ package struct S3ListingPage: Sendable {
             key: try key("Key", in: element), versionID: isVersion ? element.string("VersionId") ?? "" : nil,
             isDeleteMarker: element.has("DeleteMarker"), isLatest: element.string("IsLatest").map { $0 == "true" },
             size: element.string("Size").flatMap { Int($0) }, etag: element.string("ETag"),
-            lastModified: element.string("LastModified"))
+            lastModified: element.string("LastModified"), storageClass: element.string("StorageClass"))
     }
 
     private func key(_ name: StaticString, in element: XMLElement) throws(Malformed) -> [UInt8] {

@@ -63,12 +63,12 @@ extension Bucket {
         try client.configuration("publicAccessBlock", "PublicAccessBlockConfiguration", of: location)
     }
 
-    private func setPolicy(_ members: [JSONMember], _ statements: [JSONValue]) throws {
+    func setPolicy(_ members: [JSONMember], _ statements: [JSONValue]) throws {
         let body = JSONValue.object(members + [JSONMember("Statement", .array(statements))]).encoded
         try client.send(statements.isEmpty ? request("DELETE", "policy") : request("PUT", "policy").with(body: body))
     }
 
-    private static func isPublic(_ statement: JSONValue) -> Bool {
+    static func isPublic(_ statement: JSONValue) -> Bool {
         let principal = statement["Principal"]?["AWS"] ?? statement["Principal"]
         let isEveryone = principal?.string == "*" || principal?.array?.contains(.string("*")) == true
         return statement["Effect"]?.string == "Allow" && (isEveryone || statement["NotPrincipal"] != nil)

@@ -21,17 +21,23 @@ extension EndpointSettings {
         if let text = environmentVariable("MC_HOST_" + name) { return try EndpointSettings(host: text) }
         let home = environmentVariable("HOME").map { [$0 + "/.mc", $0 + "/.mcli"] } ?? []
         for path in (environmentVariable("MC_CONFIG_DIR").map { [$0] } ?? home).map({ $0 + "/config.json" }) {
-            guard let bytes = try AtomicFile.read(path, limit: maxAliasFileBytes) else { continue }
-            struct Configuration: Decodable { let aliases: [String: Alias]? }
-            let aliases: [String: Alias]?
-            do { aliases = try JSONValue(parsing: bytes).read(as: Configuration.self).aliases } catch {
-                throw CommandError("\(path) is not valid: \(error)")
+            if let settings = try aliasFile(path)?.aliases[name].flatMap(EndpointSettings.init(alias:)) {
+                return settings
             }
-            if let settings = aliases?[name].flatMap(EndpointSettings.init(alias:)) { return settings }
         }
         do { return try profile(name) } catch {
             throw CommandError("`mc` has no alias '\(name)' with keys, and \(error)")
         }
+    }
+
+    /// Reads the `config.json` of `mc`; `nil` if there is none.
+    static func aliasFile(_ path: String) throws -> (document: JSONValue, aliases: [String: Alias])? {
+        struct Configuration: Decodable { let aliases: [String: Alias]? }
+        guard let bytes = try AtomicFile.read(path, limit: maxAliasFileBytes) else { return nil }
+        do {
+            let document = try JSONValue(parsing: bytes)
+            return (document, try document.read(as: Configuration.self).aliases ?? [:])
+        } catch { throw CommandError("\(path) is not valid: \(error)") }
     }
 
     /// - Parameter keys: the access key, the secret, and perhaps a session token.

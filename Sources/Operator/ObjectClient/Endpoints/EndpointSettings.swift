@@ -16,6 +16,9 @@ package struct EndpointSettings: Sendable {
     var maxAttempts: String?
     var checksumCalculation: String?
     var addressingStyle: String?
+    var verifiesCertificates = true
+    /// Whether a connection that is refused is tried again, for a server that is still starting.
+    var waitsForServer = false
     /// Set if the source offers the same keys for Swift's sign-in.
     var swiftAuthURL: String?
     /// Set if the source has other credentials for the same account.

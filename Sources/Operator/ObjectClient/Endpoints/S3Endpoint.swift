@@ -13,6 +13,7 @@ package struct S3Endpoint: Sendable {
     let renewalAdvice: String?
     let region: String
     let caFile: String?
+    let verifiesCertificates, waitsForServer: Bool
     let maxAttempts: Int
     /// False for endpoints that refuse `x-amz-checksum-*`. Uploads then carry only `Content-MD5`.
     let acceptsChecksums: Bool
@@ -57,6 +58,8 @@ package struct S3Endpoint: Sendable {
         sessionToken = settings.sessionToken
         renewalAdvice = settings.renewalAdvice
         caFile = settings.caFile
+        verifiesCertificates = settings.verifiesCertificates
+        waitsForServer = settings.waitsForServer
         swiftSignIn = settings.swiftSignIn
         operatorHeaders = settings.operatorHeaders.map { HTTPField($0.name, $0.value) }
         acceptsChecksums =

@@ -9,13 +9,15 @@ struct FolderListing {
     private(set) var skipped: [LocalPath] = []
     /// Nothing is known about what these hold, so their copies must not be taken for leftovers.
     private(set) var unreadable: [(path: LocalPath, reason: String)] = []
+    private let followsFileLinks: Bool
 
     /// Throws if the root itself cannot be listed.
     ///
     /// - Parameters:
     ///   - root: with a final slash.
     ///   - needsContents: whether a file that may not be opened counts as unreadable.
-    init(_ root: ObjectKey, filter: PathFilter, needsContents: Bool) throws {
+    init(_ root: ObjectKey, filter: PathFilter, needsContents: Bool, followsFileLinks: Bool = false) throws {
+        self.followsFileLinks = followsFileLinks
         var pending = try read(LocalPath(ObjectKey(""), in: root), filter, needsContents)
         while let path = pending.popLast() {
             do {
@@ -44,6 +46,10 @@ struct FolderListing {
                 }
                 if status.isFolder {
                     if !filter.excludes(path.name.asFolder) { try folders.appendWithinLimit(path) }
+                } else if followsFileLinks, !status.isFile, let linked = try FileStatus(path: path.description),
+                    linked.isFile
+                {
+                    if filter.selects(path.name) { try files.appendWithinLimit(LocalFile(path: path, status: linked)) }
                 } else if !status.isFile {
                     try skipped.appendWithinLimit(path)
                 } else if filter.selects(path.name) {

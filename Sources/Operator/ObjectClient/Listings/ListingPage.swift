@@ -36,6 +36,7 @@ struct ListingPage {
         }
         var entry = ObjectEntry(location: bucket.appending(ObjectKey(bytes: row.key)), modified: modified)
         entry.milliseconds = modified.milliseconds(listed: time)
+        entry.storageClass = row.storageClass
         if row.isDeleteMarker {
             entry.kind = .deleteMarker
         } else {

@@ -17,6 +17,8 @@ package struct ObjectEntry: Sendable {
     /// `nil` stands for whichever version is current.
     package var versionID: String?
     package var isLatest = true
+    /// `nil` unless a listing has named it.
+    var storageClass: String?
     /// The listed time, since 1970. `modified` is rounded up.
     var milliseconds: Int64 = 0
     /// What a `SourceStore` that has listed it needs to read it.

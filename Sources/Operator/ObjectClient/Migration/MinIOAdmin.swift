@@ -9,6 +9,7 @@ struct MinIOAdmin: Sendable {
     /// An error response.
     struct Failure: Error, CustomStringConvertible {
         let status: Int
+        var code: String?
         let description: String
     }
 
@@ -43,15 +44,19 @@ struct MinIOAdmin: Sendable {
             guard !response.isSuccess else { return response.body }
             let failure = S3Failure(response, from: endpoint)
             if failure.isTemporary { throw failure }
-            let message = (try? JSONValue(parsing: response.body))?["Message"]?.string
+            let document = try? JSONValue(parsing: response.body)
+            let message = document?["Message"]?.string
             throw Failure(
-                status: response.status,
+                status: response.status, code: document?["Code"]?.string,
                 description: message.map { String($0.prefix(Self.maxMessageLength)) } ?? failure.description)
         }
     }
 
     /// For a body that the API wants encrypted with the caller's secret key.
-    func send(_ method: String, _ route: String, _ query: [String: String] = [:], sealing body: JSONValue) throws {
+    @discardableResult
+    func send(_ method: String, _ route: String, _ query: [String: String] = [:], sealing body: JSONValue) throws
+        -> [UInt8]
+    {
         try send(method, route, query, body: MinIOSealing.seal(body.encoded, password: password))
     }
 
@@ -74,5 +79,5 @@ struct MinIOAdmin: Sendable {
         return document
     }
 
-    private var password: String { client.endpoint.secretKey }
+    var password: String { client.endpoint.secretKey }
 }

@@ -42,6 +42,8 @@ package struct PathFilter: Sendable {
     private let excluded: [Pattern]
     /// Precedes every path.
     var prefix = ObjectKey("")
+    /// Patterns of `mc` for whole paths, in which `*` also matches slashes, and only `*` and `?` are special.
+    var excludedPaths: [String] = []
 
     /// With no `included` pattern, everything is included. An `excluded` one takes precedence.
     package init(included: [Pattern] = [], excluded: [Pattern] = []) {
@@ -50,9 +52,12 @@ package struct PathFilter: Sendable {
     }
 
     /// Equal for filters with the same patterns.
-    var fingerprint: String { "\(included.map(\.levels)) \(excluded.map(\.levels))" }
+    var fingerprint: String { "\(included.map(\.levels)) \(excluded.map(\.levels))" + excludedPaths.joined() }
 
-    func selects(_ path: ObjectKey) -> Bool { !excludes(path) && (included.isEmpty || matches(included, path)) }
+    func selects(_ path: ObjectKey) -> Bool {
+        !excludes(path) && (included.isEmpty || matches(included, path))
+            && !excludedPaths.contains { fnmatch($0.replacing("[", with: "[[]"), path.description, FNM_NOESCAPE) == 0 }
+    }
 
     /// For a path that ends with a slash, whether everything in that folder is excluded.
     func excludes(_ path: ObjectKey) -> Bool { !excluded.isEmpty && matches(excluded, path) }

@@ -14,6 +14,11 @@ package struct CopyPlanner {
         case contentsOfOne
     }
 
+    /// Whether `sync` replaces what differs in the target. If not, it only names it.
+    var overwrites = true
+    /// Whether a symbolic link to a file counts as that file in a source's folder.
+    var followsFileLinks = false
+
     private let target: Place
     private let time: ObjectTime?
     private let filter: PathFilter
@@ -212,6 +217,8 @@ package struct CopyPlanner {
         for (index, row) in rows.enumerated() {
             if verdicts[index] == .same || isExistingFolder(row) {
                 plan.unchangedCount += 1
+            } else if !overwrites, let kept = targets[index] {
+                try plan.notes.appendWithinLimit("Kept \(kept), which differs. Pass --overwrite to replace it.")
             } else if verdicts[index] == .otherAttributes, let object = row.item.object,
                 case .file(let file)? = targets[index]
             {
@@ -276,7 +283,9 @@ package struct CopyPlanner {
         case .standardStream: return nil
         case .local(let path):
             guard try FileStatus(path: path)?.isFolder == true else { return nil }
-            let listing = try FolderListing(ObjectKey(path).asFolder, filter: filter, needsContents: isSource)
+            let listing = try FolderListing(
+                ObjectKey(path).asFolder, filter: filter, needsContents: isSource,
+                followsFileLinks: isSource && followsFileLinks)
             let rows: [Row] = listing.files.map { ($0.path.name, .file($0)) }
             return Listing(rows: rows, skipped: listing.skipped, unreadable: listing.unreadable)
         case .remote(let location):

@@ -24,7 +24,9 @@ package final class S3Client: Sendable {
     package init(_ endpoint: S3Endpoint, deadline: ContinuousClock.Instant? = nil) {
         self.endpoint = endpoint
         self.deadline = deadline
-        http = HTTPClient(HTTPClientConfiguration(caFile: endpoint.caFile))
+        var configuration = HTTPClientConfiguration(caFile: endpoint.caFile)
+        configuration.verifiesCertificates = endpoint.verifiesCertificates
+        http = HTTPClient(configuration)
         uploadChecksums = OptionalHeaders("checksum", areAccepted: endpoint.acceptsChecksums)
         downloadChecksums = OptionalHeaders("checksum", areAccepted: endpoint.acceptsChecksums)
         signer = RequestSigner(
@@ -76,7 +78,7 @@ package final class S3Client: Sendable {
         switch error.kind {
         case .timedOut, .interrupted: return true
         // A wrong address or an untrusted certificate is reported at once.
-        case .unreachable: return hasResponded.load(ordering: .relaxed)
+        case .unreachable: return endpoint.waitsForServer || hasResponded.load(ordering: .relaxed)
         case .invalidRequest, .responseTooLarge, .badRedirect, .cancelled: return false
         }
     }
@@ -104,6 +106,8 @@ package final class S3Client: Sendable {
             method: request.method, target: Array(target.utf8), headers: headers.map { ($0.name, $0.value) },
             now: ObjectTime.now.seconds
         ).map { HTTPField(name: $0.name, value: $0.value) }
+        // An alias of `mc` without keys is for public buckets.
+        if endpoint.accessKey.isEmpty { signed.headers = headers }
         signed.headers += endpoint.operatorHeaders
         return signed
     }

@@ -7,6 +7,8 @@ package struct TransferSettings: Sendable {
     package var parallelism = 32
     package var partSize: Int64?
     package var contentType: String?
+    /// Further headers for uploaded files, such as metadata and tags.
+    var uploadHeaders: [HTTPField] = []
     package var verifiesDownloads = true
     /// Whether uploads store the times and modes of files, and downloads restore them.
     package var preservesAttributes = false

@@ -8,18 +8,18 @@ struct Upload: Sendable {
     let target: S3Location
     let context: TransferContext
 
-    private var contentType: HTTPField {
+    private var objectHeaders: [HTTPField] {
         let key = target.key.bytes
         let suffix = key.lastIndex(of: UInt8(ascii: ".")).map { key[($0 + 1)...].text.lowercased() }
         let guess = suffix.flatMap { MediaTypes.byExtension[$0] } ?? "application/octet-stream"
-        return HTTPField("Content-Type", context.settings.contentType ?? guess)
+        return [HTTPField("Content-Type", context.settings.contentType ?? guess)] + context.settings.uploadHeaders
     }
 
     /// Of a file that grows meanwhile, it stores the bytes that it had at the start.
     func send(_ source: LocalFile) throws {
         let file = try source.open()
         let status = try file.status()
-        let headers = [contentType] + (context.settings.preservesAttributes ? FileAttributes(status).headers : [])
+        let headers = objectHeaders + (context.settings.preservesAttributes ? FileAttributes(status).headers : [])
         let isLarge = status.size > context.settings.partSize(for: status.size)
         let (etag, crc) = try isLarge ? sendInParts(file, status, headers) : sendWhole(file, status, headers)
         if let receipts = context.receipts, let crc, try file.status().revision == status.revision {
@@ -30,7 +30,7 @@ struct Upload: Sendable {
     /// Returns the object's size.
     func sendStandardInput() throws -> Int64 {
         let partSize = Int(context.settings.partSize(for: 0))
-        return try sendStream(headers: [contentType], partSize: partSize) { try StandardStreams.read(partSize) }.size
+        return try sendStream(headers: objectHeaders, partSize: partSize) { try StandardStreams.read(partSize) }.size
     }
 
     /// Holds one part in memory at a time. `nextPart` returns fewer than `partSize` bytes only at the end.
