@@ -7,7 +7,7 @@ package struct ListingReplicas {
     fileprivate var map: ClusterMap
 
     /// Every write of an object writes a row to each of them.
-    static let maximum = 9
+    package static let maximum = 9
 
     package var count: Int { Int(min(map.builders.account.replicas, map.builders.container.replicas)) }
 

@@ -56,7 +56,7 @@ final class HTTPConnection: ChannelInboundHandler {
     }
 
     /// First read when a request begins.
-    private(set) lazy var remoteAddress: SocketAddress? = context?.channel.remoteAddress
+    private(set) lazy var remoteAddress: SocketAddress? = context?.channel.remoteAddress?.unmapped
     var isWritable: Bool { context?.channel.isWritable ?? false }
 }
 

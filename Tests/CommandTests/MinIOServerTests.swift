@@ -49,6 +49,57 @@ struct MinIOServerTests {
         #expect(found.ignored == ["MINIO_UPDATE"])
     }
 
+    /// The defaults are those that MinIO 2025 reports for so many drives.
+    @Test(arguments: [
+        ("/d{1...3}", "", ""), ("/d{1...4}", "", "2+2"), ("/a /b /c /d /e", "", "3+2"), ("/d{1...6}", "", "3+3"),
+        ("/d{1...8}", "", "4+4"), ("/d{1...16}", "", "12+4"), ("/d{1...18}", "", "5+4"), ("/d{1...8}", "EC:2", "6+2"),
+        ("/a{1...4} /b{1...4}", "", "2+2"), ("/d{1...4}", "EC:1", "3+1"), ("/d{1...8}", "EC:1", "6+1"),
+        ("/d{1...4}", "EC:0", "4+0"), ("/d", "EC:2", ""),
+    ])
+    func severalDrivesGetMinIOsParity(volumes: String, variable: String, code: String) throws {
+        let found = try server("server " + volumes, ["MINIO_STORAGE_CLASS_STANDARD": variable]).parity
+        #expect((found.map { "\($0.data)+\($0.parity)" } ?? "") == code)
+    }
+
+    @Test(arguments: ["EC:3", "EC:-1", "EC:", "2", "RRS"])
+    func anInvalidParityIsRefused(value: String) {
+        #expect(refusal("server /d{1...4}", ["MINIO_STORAGE_CLASS_STANDARD": value]).contains("STORAGE_CLASS_STANDARD"))
+    }
+
+    @Test func theVariableComesBeforeMinIOsStoredParity() throws {
+        for (variable, parity) in [("", 2), ("EC:3", 3)] {
+            var code = try server("server /d{1...8}", ["MINIO_STORAGE_CLASS_STANDARD": variable]).parity
+            code?.prefer(stored: "EC:2")
+            #expect(code?.parity == parity)
+        }
+    }
+
+    @Test func bitnamisVariablesStandForTheCommandLine() throws {
+        var variables = Self.named
+        variables["MINIO_API_PORT_NUMBER"] = "9100"
+        variables["MINIO_DEFAULT_BUCKETS"] = "logs, site:download;drop:upload"
+        func start(using used: String) throws -> MinIOServer {
+            try MinIOServer(words: [], environment: variables, homes: [], isInUse: { $0 == used }, read: { _ in nil })
+        }
+        let found = try start(using: "/bitnami/minio/data")
+        #expect(found.folders == ["/bitnami/minio/data"] && found.ignored.isEmpty)
+        #expect(found.options == ["--listen=0.0.0.0", "--port=9100", "--cloud-port=9001"])
+        #expect(found.defaultBuckets.map(\.name) == ["logs", "site", "drop"])
+        #expect(found.defaultBuckets.map(\.access) == [nil, "download", "upload"])
+        #expect(try start(using: "").folders == ["/data"])
+        #expect(refusal("", ["MINIO_DISTRIBUTED_MODE_ENABLED": "yes"]).contains("several servers"))
+        #expect(refusal("", ["MINIO_SCHEME": "https"]).contains("no certificate"))
+        for entry in ["site:everything", "Site", "a:b:c"] {
+            #expect(refusal("", ["MINIO_DEFAULT_BUCKETS": entry]).contains("MINIO_DEFAULT_BUCKETS"))
+        }
+    }
+
+    @Test func uploadsExpireAfterADuration() throws {
+        let variable = "MINIO_API_STALE_UPLOADS_EXPIRY"
+        #expect(try server("server /data", [variable: "1h30m"]).settings == ["s3.upload-expiry": "5400"])
+        #expect(refusal("server /data", [variable: "soon"]).contains(variable))
+    }
+
     @Test func theConsoleCanBeOffOrElsewhere() throws {
         #expect(try server("server /data --console-address :9001", ["MINIO_BROWSER": "off"]).console == nil)
         let below = try server("server /data", ["MINIO_BROWSER_REDIRECT_URL": "https://a.test/minio/ui"])

@@ -319,7 +319,7 @@ enum Monotonic {
 }
 
 /// Whether free space is down to the reserve.
-struct SpaceGauge: Sendable {
+package struct SpaceGauge: Sendable {
     let directory: String
     let fileSystem: any FileSystem
     let reserve: Int64?
@@ -344,7 +344,7 @@ struct SpaceGauge: Sendable {
         }
     }
 
-    static func defaultReserve(total: Int64) -> Int64 {
+    package static func defaultReserve(total: Int64) -> Int64 {
         min(max(total / 50, 1 << 30), total / 10)
     }
 }

@@ -241,7 +241,7 @@ package final class Member: Sendable {
                 try ProxyAssembly(
                     directory: directory, identity: identity, rings: rings.now, nodes: nodes,
                     settings: map.proxySettings,
-                    listen: places.listen, port: places.port, certificates: certificates, frontend: frontend,
+                    listen: places.clientListen ?? places.listen, port: places.port, certificates: certificates, frontend: frontend,
                     group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
                     registry: process.registry,
                     tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
@@ -249,7 +249,7 @@ package final class Member: Sendable {
                     joins: JoinService(
                         secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
                         workers: process.workers),
-                    readiness: readiness,
+                    readiness: readiness, gate: places.gate,
                     storage: storage, logger: process.logger)
             } stop: { (proxy: ProxyAssembly) in
                 listeners.endListeners()
@@ -294,6 +294,9 @@ package final class Member: Sendable {
             storage?.moves ?? []
         }
     }
+
+    /// Whether everything works with this version of the map, or a later one.
+    package func follows(version: UInt64) -> Bool { followed.withLock { $0 >= version } }
 
     /// Takes over what the newest map says, unless that has been done.
     private func follow(local: LocalNode) {

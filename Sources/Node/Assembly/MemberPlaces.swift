@@ -1,5 +1,6 @@
 package import Access
 package import LocalNode
+package import ProxyRouter
 
 /// Addresses and ports of a member.
 package struct MemberPlaces: Sendable {
@@ -23,6 +24,10 @@ package struct MemberPlaces: Sendable {
     package var devicePaths: [String] = []
     /// Set on a node that `minio server` has started: its directories.
     package var volumes: [String]?
+    /// Set if the start has work to do before clients are let in.
+    package var gate: StartGate?
+    /// The address of the client port; `nil` for `listen`.
+    package var clientListen: String?
     package var dashboard = DashboardPlace()
 
     package init(_ file: MemberFile, listen: String, port: Int, storagePort: Int) {

@@ -29,6 +29,8 @@ package final class ProxyAssembly: Sendable {
     package let timestamps: TimestampSource
     package let application: ProxyRouter
     package let registry: MetricsRegistry
+    private let gate: StartGate?
+    private let readiness: ReadinessService?
     private let inUse: RingsInUse
     package let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
@@ -43,7 +45,7 @@ package final class ProxyAssembly: Sendable {
         workers: WorkerPool, buffers: BufferBudget, clock keeper: ClockKeeper,
         registry: MetricsRegistry, tieBreak: UInt64, keys: ManagedKeyCache? = nil,
         knownKeys: KnownKeys = KnownKeys(), listeners: EventHub? = nil, joins: JoinService? = nil,
-        readiness: ReadinessService? = nil,
+        readiness: ReadinessService? = nil, gate: StartGate? = nil,
         storage: StorageAssembly? = nil, logger: Logger
     ) throws {
         self.logger = logger
@@ -126,12 +128,15 @@ package final class ProxyAssembly: Sendable {
             return ("text/plain; version=0.0.4; charset=utf-8", registry.render() + api.metrics.buckets.render())
         }
         self.application = application
+        self.gate = gate
+        self.readiness = readiness
+        let guarded = gate?.guarding(application) ?? application
         var configuration = frontend.httpConfiguration
         configuration.budget = buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         do {
             listener = try HTTPListener.bind(
-                host: listen, port: port, group: group, application: application, configuration: configuration,
+                host: listen, port: port, group: group, application: guarded, configuration: configuration,
                 logger: logger
             ).wait()
         } catch {
@@ -139,7 +144,12 @@ package final class ProxyAssembly: Sendable {
         }
         httpConfiguration = configuration
         virtualListener = VirtualListener(
-            beside: listener, application: application, configuration: configuration, group: group, logger: logger)
+            beside: listener, application: guarded, configuration: configuration, group: group, logger: logger)
+    }
+
+    /// In MinIO's place, the console port has the health paths too.
+    package func addingHealthPaths(to console: any HTTPApplication) -> any HTTPApplication {
+        gate?.guarding(console, health: readiness?.probes) ?? console
     }
 
     /// Works with other rings and settings from now on; operations under way keep their rings. Returns when every event loop has them.

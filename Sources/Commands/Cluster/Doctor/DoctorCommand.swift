@@ -97,7 +97,7 @@ private struct Diagnosis {
                     fix: "Run `systemctl start ringfort`, or \(start)."))
         }
         let devices = member.flatMap { map?.devices(of: $0.node) }
-        return findings + AlertFile(directory, identity).findings
+        return findings + AlertFile(directory, identity).findings + TakeoverHealth.findings(in: directory)
             + MachineHealth(directory: directory, process: process)
             .findings(member: member, devices: devices, asksDisks: true)
     }

@@ -38,15 +38,14 @@ struct MinIOCommandLine {
     }
 
     static let maxFolders = 256
+    static let severalServers = CommandError(
+        "MinIO's list of several servers is not supported. For a cluster, use Ringfort's Compose file or "
+            + "`ringfort up --peer`, and move the data with `ringfort migrate`")
 
     /// The folders that volumes stand for: `/data{1...4}` is four.
     static func folders(of volumes: [String]) throws -> [String] {
         guard !volumes.isEmpty else { throw CommandError("no directory is named: \(usage)") }
-        guard !volumes.contains(where: { $0.contains("://") }) else {
-            throw CommandError(
-                "MinIO's list of several servers is not supported. For a cluster, use Ringfort's Compose file or "
-                    + "`ringfort up --peer`, and move the data with `ringfort migrate`")
-        }
+        guard !volumes.contains(where: { $0.contains("://") }) else { throw severalServers }
         var folders = volumes
         while let index = folders.firstIndex(where: { $0.contains("...") }), folders.count <= maxFolders {
             folders.replaceSubrange(index...index, with: try expandingFirstRange(of: folders[index]))

@@ -1,4 +1,5 @@
 import Access
+import Daemon
 package import LocalNode
 
 /// What MinIO's command line and variables ask for, in the terms of a node (decision 94).
@@ -13,6 +14,9 @@ package struct MinIOServer {
 
     /// One for each drive.
     package let folders: [String]
+    /// That of a new store; `nil` if it keeps replicas.
+    package let parity: MinIOParity?
+    package let defaultBuckets: [BitnamiForm.DefaultBucket]
     package let root: MinIORoot
     package let wrappingKey: WrappingKey?
     package let region: String?
@@ -24,6 +28,8 @@ package struct MinIOServer {
     package private(set) var redirectsBrowsers: Bool
     /// The folder with the TLS certificate and its key, if there is one.
     package private(set) var certificates: String?
+    /// The folders that may have `CAs`.
+    package private(set) var certificateFolders: [String] = []
     /// Options of `ringfort up`, apart from those for the folders.
     package private(set) var options: [String] = []
     /// The cluster settings that variables have given.
@@ -32,18 +38,26 @@ package struct MinIOServer {
     package private(set) var ignored: [String] = []
 
     package static let corsSetting = "s3.cors-origins"
+    package static let uploadExpirySetting = "s3.upload-expiry"
 
     /// - Parameters:
     ///   - words: those after `minio`.
     ///   - homes: the directories in which to look for `.minio/certs`.
+    ///   - isInUse: whether a directory is on a volume, or is not empty.
     ///   - read: returns the text of a file, or `nil` if there is none.
     package init(
-        words: [String], environment: [String: String], homes: [String], read: @escaping (String) throws -> String?
+        words: [String], environment: [String: String], homes: [String], isInUse: (String) -> Bool = { _ in false },
+        read: @escaping (String) throws -> String?
     ) throws {
-        let line = try MinIOCommandLine(words)
         var variables = try MinIOVariables(environment, read: read)
-        let volumes = try variables.take("MINIO_VOLUMES")?.split(separator: " ").map(String.init)
-        folders = try MinIOCommandLine.folders(of: volumes ?? line.volumes)
+        let isBitnami = words.isEmpty && environment.keys.contains { $0.hasPrefix("MINIO_") }
+        let line = try MinIOCommandLine(isBitnami ? BitnamiForm.words(&variables, isInUse: isInUse) : words)
+        let volumes = try variables.take("MINIO_VOLUMES")?.split(separator: " ").map(String.init) ?? line.volumes
+        folders = try MinIOCommandLine.folders(of: volumes)
+        let firstPool = try MinIOCommandLine.folders(of: [volumes[0]]).count
+        parity = try MinIOParity.chosen(
+            by: &variables, drives: folders.count, firstPool: firstPool > 1 ? firstPool : folders.count)
+        defaultBuckets = try BitnamiForm.defaultBuckets(&variables)
         root = try MinIORoot.named(by: &variables)
         wrappingKey = try variables.take(WrappingKey.variable).map(WrappingKey.init)
         region =
@@ -56,6 +70,12 @@ package struct MinIOServer {
         if line.options["json"] != nil { options += ["--json", "--log-format=json"] }
         settings["s3.domains"] = try variables.take("MINIO_DOMAIN")
         settings[Self.corsSetting] = try variables.take("MINIO_API_CORS_ALLOW_ORIGIN")
+        settings[Self.uploadExpirySetting] = try variables.take("MINIO_API_STALE_UPLOADS_EXPIRY").map { text in
+            guard let seconds = Quantities.wholeSeconds(text), seconds > 0 else {
+                throw CommandError("MINIO_API_STALE_UPLOADS_EXPIRY is a duration such as 24h, not \(text.debugDescription)")
+            }
+            return "\(seconds)"
+        }
         ignored += try variables.finish()
         guard !root.isDefault || !isExposed else {
             throw CommandError(
@@ -98,7 +118,8 @@ package struct MinIOServer {
         _ line: MinIOCommandLine, homes: [String], read: (String) throws -> String?
     ) throws {
         let given = line.options["certs-dir"] ?? line.options["config-dir"].map { $0 + "/certs" }
-        for folder in given.map({ [$0] }) ?? homes.map({ $0 + "/.minio/certs" }) {
+        certificateFolders = given.map { [$0] } ?? homes.map { $0 + "/.minio/certs" }
+        for folder in certificateFolders {
             let (certificate, key) = (folder + "/public.crt", folder + "/private.key")
             let found = try [certificate, key].filter { try read($0) != nil }
             guard !found.isEmpty else { continue }
@@ -107,6 +128,15 @@ package struct MinIOServer {
             options += ["--tls-cert=\(certificate)", "--tls-key=\(key)"]
             return
         }
+    }
+
+    /// The folders that MinIO's volumes stand for: `/data{1...4}` is four.
+    package static func folders(of volumes: [String]) throws -> [String] { try MinIOCommandLine.folders(of: volumes) }
+
+    /// Whether MinIO would take a folder of this name for a bucket.
+    package static func isBucketName(_ name: String) -> Bool {
+        (3...63).contains(name.count) && !name.hasPrefix(".")
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == ".") }
     }
 
     private static func address(_ text: String, _ option: String) throws -> Address {

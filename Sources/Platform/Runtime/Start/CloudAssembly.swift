@@ -161,7 +161,8 @@ package final class CloudAssembly: Sendable {
         afterRequests = parts.reserve()
         (listener, virtualListener) = try parts.start("listener") {
             try Self.listen(
-                on: places.cloudListen, port: attempt.options.port, dashboard, proxy.httpConfiguration, group, logger)
+                on: places.cloudListen, port: attempt.options.port, proxy.addingHealthPaths(to: dashboard),
+                proxy.httpConfiguration, group, logger)
         } stop: {
             Self.drain($0, $1)
         }
