@@ -288,7 +288,7 @@ let package = Package(
             "Dashboard", "Platform/Services/Dashboard",
             [
                 "JSON", "Encoding", "Cryptography", "Access", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
-                "DashboardAssets", "S3Protocol", "ServiceAPI", "Tar", nioCore, logging,
+                "DashboardAssets", "S3Protocol", "ServiceAPI", "Tar", "Zlib", nioCore, logging,
                 .product(name: "Mustache", package: "swift-mustache"),
             ]),
 

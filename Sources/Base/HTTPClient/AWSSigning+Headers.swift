@@ -6,7 +6,7 @@ extension HTTPClientRequest.AWSSigning {
     /// Returns the fields with `Host` and those of the signature added.
     func sign(_ fields: [HTTPField], of request: HTTPClientRequest) throws(HTTPClientError) -> [HTTPField] {
         guard let service = SigningService(rawValue: service), !region.contains(":"),
-            (region + accessKey).utf8.allSatisfy({ 33..<127 ~= $0 })
+            (region + accessKey).utf8.allSatisfy({ $0 > 32 && $0 != 127 })
         else {
             throw HTTPClientError(.invalidRequest, "the access key, region or service is not valid")
         }

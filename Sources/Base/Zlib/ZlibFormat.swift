@@ -9,6 +9,8 @@ package enum ZlibFormat: Int32, Sendable {
     /// RFC 1952.
     case gzip = 31
 
-    /// The checksum of gzip and zip.
-    package static func crc32(_ bytes: [UInt8]) -> UInt32 { UInt32(crc32_z(0, bytes, bytes.count)) }
+    /// The checksum of gzip and zip. `previous` is that of the bytes before these.
+    package static func crc32(_ bytes: [UInt8], after previous: UInt32 = 0) -> UInt32 {
+        UInt32(crc32_z(uLong(previous), bytes, bytes.count))
+    }
 }
