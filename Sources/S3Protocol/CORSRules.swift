@@ -18,6 +18,8 @@ package struct CORSRules: Equatable, Sendable {
     private static let methods = ["GET", "PUT", "POST", "DELETE", "HEAD"].map { Array($0.utf8) }
 
     private let rules: [Rule]
+    /// Whether a rule for all origins allows credentials too.
+    private var allowsCredentials = false
 
     package init(_ document: XMLElement) throws(S3Error) {
         let elements = document.all("CORSRule")
@@ -47,11 +49,14 @@ package struct CORSRules: Equatable, Sendable {
     }
 
     /// Allows every method and header to these origins; `nil` without any.
-    package init?(origins: [[UInt8]]) {
+    package init?(origins: [[UInt8]], allowsCredentials: Bool = false) {
         guard !origins.isEmpty else { return nil }
         let all = Array("*".utf8)
         // Browsers take the wildcard literally in a request with credentials.
-        let exposed = ["ETag", "Content-Range", "Content-Disposition", "x-amz-version-id", "*"].map { Array($0.utf8) }
+        let more = allowsCredentials ? ["Accept-Ranges", "Content-Encoding", "Date", "Retry-After"] : []
+        let exposed = (["ETag", "Content-Range", "Content-Disposition", "x-amz-version-id"] + more + ["*"])
+            .map { Array($0.utf8) }
+        self.allowsCredentials = allowsCredentials
         rules = [Rule(id: nil, origins: origins, methods: Self.methods, headers: [all], exposed: exposed, maxAge: nil)]
     }
 
@@ -78,7 +83,7 @@ package struct CORSRules: Equatable, Sendable {
         }
         guard let rule else { return nil }
         let separator = Array(", ".utf8)
-        let isForAll = rule.origins.contains([UInt8(ascii: "*")])
+        let isForAll = !allowsCredentials && rule.origins.contains([UInt8(ascii: "*")])
         var answer = [("Access-Control-Allow-Origin", isForAll ? [UInt8(ascii: "*")] : origin)]
         if !isForAll { answer.append(("Access-Control-Allow-Credentials", Array("true".utf8))) }
         answer.append(("Access-Control-Allow-Methods", Array(rule.methods.joined(separator: separator))))

@@ -231,6 +231,7 @@ package final class StorageServices: Sendable {
         notifications.use(settings, subjects: known)
         lifecycle.use(settings, subjects: known)
         inventory.use(settings, subjects: known)
+        sweeper.use(settings)
         rules.use(known)
         upgrades.use(known)
         bucketReplication.use(settings, subjects: known)

@@ -45,6 +45,12 @@ package enum MinIOPolicy {
         }
     }
 
+    /// Whether a policy consists of an empty list of statements, which MinIO accepts.
+    package static func hasNoStatements(_ text: [UInt8]) -> Bool {
+        guard text.count <= BucketPolicy.limit, let json = try? JSONDocument.parse(text) else { return false }
+        return MinIOFields(json)?["Statement"] == .array([])
+    }
+
     /// Describes each point in which the translation of a policy allows less than MinIO does.
     package static func differences(in text: [UInt8], ofUser: Bool) -> [String] {
         var found: Set<String> = []

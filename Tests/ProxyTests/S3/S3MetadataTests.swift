@@ -23,6 +23,19 @@ import Testing
         #expect(metadata.items.compactMap(\.s3).map(\.name).first == Array("x-amz-meta-color_of".utf8))
     }
 
+    @Test func inMinIOsDialectOnlyReplicationIsDecoded() throws {
+        func stored(_ value: String, with others: String...) throws -> String {
+            let fields = [MetadataItem("x-amz-meta-a", value)] + others.map { MetadataItem($0, "1") }
+            let item = try #require(ObjectMetadata(s3: fields, dialect: .minio).items.first?.s3(in: .minio))
+            return String(decoding: item.value, as: UTF8.self)
+        }
+        let (ours, other) = ("=?UTF-8?Q?=C3=A9?=", "=?UTF-8?B?w6k=?=")
+        #expect(try stored(ours) == ours)
+        #expect(try stored(ours, with: "x-ringfort-origin", "x-ringfort-import") == ours)
+        #expect(try stored(ours, with: "x-ringfort-origin") == "é")
+        #expect(try stored(other, with: "x-ringfort-origin") == other)
+    }
+
     @Test func whatOnlyOneOfThemHasIsNotShownByTheOther() {
         #expect(MetadataItem("X-Object-Manifest", "c/p").s3 == nil)
         #expect(MetadataItem(name: S3Item.tags, value: []).s3 == nil)

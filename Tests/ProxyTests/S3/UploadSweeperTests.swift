@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import Ring
 import StorageWire
@@ -48,6 +49,43 @@ struct UploadSweeperTests {
         #expect(await parts(cluster)?.count == 1)
         try await cluster.sweepUploads(after: Self.twoDays)
         #expect(await cluster.list() == [])
+        try await cluster.stop()
+    }
+
+    /// Begins an upload with one part.
+    private func begin(_ key: String, in cluster: TestCluster) async throws {
+        try await cluster.run { loop in
+            let id = ByteText.hex(BodyDigest.md5(Array(key.utf8)))
+            let upload = MultipartUpload(loop, cluster.plan(for: key, keepsVersions: false), id)
+            for target in [upload.record, upload.key.beside(UploadName.part(1, of: id))] {
+                _ = try await loop.records.putEmpty(at: target, ObjectMetadata(contentType: Array("a/b".utf8)))
+            }
+        }
+    }
+
+    @Test(
+        "idle uploads expire only in the dialect minio", arguments: [BucketDialect.minio, .minioWithExactKeys, .amazon])
+    func idleUploads(dialect: BucketDialect) async throws {
+        let cluster = try await TestCluster()
+        let rule = """
+            <LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Prefix>ruled</Prefix>\
+            <AbortIncompleteMultipartUpload><DaysAfterInitiation>7</DaysAfterInitiation>\
+            </AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>
+            """
+        #expect(await cluster.create(metadata: [.init(name: S3Item.lifecycle, value: Array(rule.utf8))]).isStored)
+        try await begin("older", in: cluster)
+        #expect(await cluster.create(metadata: [dialect.item]).isStored)
+        for key in ["idle", "ruled"] { try await begin(key, in: cluster) }
+
+        try await cluster.sweepUploads(after: 23 * 3600)
+        #expect(await parts(cluster)?.count == 3)
+        try await cluster.sweepUploads(after: 25 * 3600)
+        let open = try #require(await cluster.list { $0.prefix = UploadName.uploads })
+        let keys = open.compactMap { UploadName.decode(Array($0.utf8))?.key }.map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        #expect(keys == (dialect == .minio ? ["older", "ruled"] : ["idle", "older", "ruled"]))
+        #expect(await parts(cluster)?.count == keys.count)
         try await cluster.stop()
     }
 

@@ -72,6 +72,6 @@ package enum StoreState {
         .nameCheckLongest, .nameCheckPattern, .openExpired, .quotedETags, .rateLimitAccount, .rateLimitContainer,
         .rateLimitDenied, .rateLimitExempt, .rateLimitListing, .rateLimitLongestWait, .readOnly, .readOnlyAccounts,
         .readOnlyAllowsDeletes, .readOnlyExcept, .servicePrefix, .signInAttempts, .swiftEnforcesPolicies,
-        .websiteDomains,
+        .uploadExpiry, .websiteDomains,
     ]
 }

@@ -60,6 +60,11 @@ package struct QueryParameters: Sendable {
         value(of: name) != nil
     }
 
+    package mutating func removeIfEmpty(_ name: StaticString) {
+        guard value(of: name)?.isEmpty == true else { return }
+        parameters = parameters.filter { !bytes[$0.name].equals(name) || !$0.value.isEmpty }
+    }
+
     /// False for too many parameters.
     private mutating func read(_ query: UnsafeRawBufferPointer) -> Bool {
         var rest = query[...]

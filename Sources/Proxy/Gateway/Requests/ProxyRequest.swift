@@ -26,6 +26,8 @@ package final class ProxyRequest: HTTPRequestHandler {
     package internal(set) var endpoint = GatewayEndpoint.info
     /// The bucket of the path, once it has been looked up.
     package internal(set) var bucket: ContainerFacts?
+    /// What goes for a request without a bucket.
+    package var standardDialect: BucketDialect { loop.standardDialect }
     /// The bucket that an object was created in, if that is not the one of the path.
     package internal(set) var destination: ContainerFacts?
     /// What the requester may do with what the path names.

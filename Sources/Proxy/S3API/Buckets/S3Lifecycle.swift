@@ -22,7 +22,9 @@ enum S3Lifecycle {
     }
 
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
-        let rules = try await LifecycleRules(S3Document(of: request, limit: 2 * CompressedItem.maxLength).xml())
+        let body = try await S3Document(of: request, limit: 2 * CompressedItem.maxLength)
+        let isMinIO = request.bucket?.dialect.isMinIO == true
+        let rules = try LifecycleRules(isMinIO ? translatedFromMinIO(XMLElement.parse(body.text)) : body.xml())
         try checkStorageClasses(of: rules, in: request.cluster)
         let small = request.head.value(of: SmallObjects.header) ?? SmallObjects.move
         guard small == SmallObjects.stay || small == SmallObjects.move else {
@@ -40,6 +42,31 @@ enum S3Lifecycle {
 
     static func delete(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         try await permit.deleteItem(S3Item.lifecycle)
+    }
+
+    /// At MinIO a rule needs no filter, and can remove all versions of a key at once.
+    private static func translatedFromMinIO(_ given: XMLElement) throws(S3Error) -> XMLElement {
+        var document = given
+        for index in document.children.indices where document.children[index].has("Rule") {
+            var rule = document.children[index]
+            let allVersions = rule.child("Expiration")?.child("ExpiredObjectAllVersions")?.trimmedText
+            guard allVersions?.equalsIgnoringCase("true") != true, rule.child("DelMarkerExpiration") == nil else {
+                throw S3Error(
+                    .notImplemented,
+                    "ExpiredObjectAllVersions and DelMarkerExpiration are not supported. "
+                        + "Use NoncurrentVersionExpiration and ExpiredObjectDeleteMarker.")
+            }
+            for place in rule.children.indices where rule.children[place].has("Expiration") {
+                rule.children[place].children.removeAll {
+                    $0.has("ExpiredObjectAllVersions") && $0.trimmedText.equalsIgnoringCase("false")
+                }
+            }
+            if rule.child("Filter") == nil, rule.child("Prefix") == nil {
+                rule.children.append(XMLElement(Array("Filter".utf8)))
+            }
+            document.children[index] = rule
+        }
+        return document
     }
 
     private static func checkStorageClasses(of rules: LifecycleRules, in cluster: Cluster) throws(S3Error) {

@@ -28,8 +28,6 @@ struct S3NameEncoding {
 
 /// The parameters that all listings of a bucket share.
 struct S3ListQuery {
-    private static let maxKeys = Constraints.maxS3Listing
-
     let prefix: [UInt8]
     let delimiter: [UInt8]
     /// The maximum of rows and common prefixes together.
@@ -37,12 +35,14 @@ struct S3ListQuery {
     let encoding: S3NameEncoding
 
     /// - Parameter limitName: of the parameter that has the limit.
-    init(_ parameters: QueryParameters, limitName: StaticString = "max-keys") throws(S3Error) {
+    init(_ parameters: QueryParameters, limitName: StaticString = "max-keys", maximum: Int = Constraints.maxS3Listing)
+        throws(S3Error)
+    {
         encoding = try S3NameEncoding(parameters)
         prefix = Array(parameters.value(of: "prefix") ?? [])
         delimiter = Array(parameters.value(of: "delimiter") ?? [])
         guard let given = parameters.value(of: limitName), !given.isEmpty else {
-            limit = Self.maxKeys
+            limit = maximum
             return
         }
         guard let number = given.decimal, number <= UInt64(Int32.max) else {
@@ -50,7 +50,7 @@ struct S3ListQuery {
                 .invalidArgument, "Argument \(limitName) must be an integer between 0 and \(Int32.max)",
                 details: [S3Error.Detail("ArgumentName", "\(limitName)".utf8), S3Error.Detail("ArgumentValue", given)])
         }
-        limit = min(Int(number), Self.maxKeys)
+        limit = min(Int(number), maximum)
     }
 
     /// The name in `continuation-token`; empty without one.

@@ -42,7 +42,8 @@ enum S3Listings {
             if isTruncated { xml.add("NextContinuationToken", ByteText.base64URL(last)) }
         } else {
             xml.add("Marker", encoding(marker))
-            if isTruncated, !query.delimiter.isEmpty { xml.add("NextMarker", encoding(last)) }
+            let namesNext = !query.delimiter.isEmpty || request.bucket?.dialect.isMinIO == true
+            if isTruncated, namesNext { xml.add("NextMarker", encoding(last)) }
         }
         return request.response(xml: xml.finish())
     }

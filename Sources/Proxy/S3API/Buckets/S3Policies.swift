@@ -15,6 +15,8 @@ enum S3Policies {
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         var text = try await S3Document(of: request, limit: 256 << 10).text
         let bucket = try await permit.readHead()
+        // MinIO's clients make a bucket private with such a policy.
+        if bucket.dialect.isMinIO, MinIOPolicy.hasNoStatements(text) { return try await delete(request, permit) }
         // `mc` and all of MinIO's SDKs begin their user agent with this.
         if request.head.value(of: "user-agent")?.starts(with: "MinIO (".utf8) == true {
             // `mc anonymous` sends the present statements back, which must keep their meaning.

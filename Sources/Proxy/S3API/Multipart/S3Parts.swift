@@ -49,7 +49,9 @@ enum S3Parts {
 
     static func list(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let upload = try await OpenUpload.require(permit)
-        let limit = try S3ListQuery(request.s3.parameters, limitName: "max-parts").limit
+        // MinIO's clients get all parts in one page, and may not ask for another.
+        let maximum = permit.bucket.dialect.isMinIO ? S3Call.maxParts : Constraints.maxS3Listing
+        let limit = try S3ListQuery(request.s3.parameters, limitName: "max-parts", maximum: maximum).limit
         let marker = Int(clamping: request.s3.parameters.value(of: "part-number-marker")?.decimal ?? 0)
         // One more row shows whether the listing is truncated.
         let rows = try await upload.listParts(after: min(marker, S3Call.maxParts), limit: limit + 1) {

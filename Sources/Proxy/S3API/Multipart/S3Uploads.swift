@@ -38,12 +38,13 @@ enum S3Uploads {
     }
 
     static func abort(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        let upload = try await OpenUpload.require(permit)
-        switch try await upload.stored.abort(now: request.gateway.now()) {
-        case .done: return request.response(.noContent)
-        case .missing, .isObject: throw OpenUpload.missing(request)
+        let upload = UploadName.isID(OpenUpload.id(in: request)) ? try await OpenUpload.find(permit) : nil
+        switch try await upload?.stored.abort(now: request.gateway.now()) ?? .missing {
+        case .done: break
+        case .missing, .isObject: guard permit.bucket.dialect.isMinIO else { throw OpenUpload.missing(request) }
         case .isCompleting: throw S3Error(.operationAborted, "The upload is being completed.")
         }
+        return request.response(.noContent)
     }
 
     // MARK: Listing

@@ -20,7 +20,7 @@ struct CopyAttributes {
 
     init(_ request: ProxyRequest, _ permit: ObjectPermit, _ source: CopySource) throws(S3Error) {
         let head = request.head
-        requested = try ObjectMetadata(s3: head, in: request.cluster)
+        requested = try ObjectMetadata(s3: head, in: permit.bucket, request.cluster)
         replacesMetadata = try Self.replaces("metadata", by: "x-amz-metadata-directive", in: head)
         let isOntoItself = source.isTarget(of: request) && source.version == nil
         guard replacesMetadata || !isOntoItself || Self.changes.contains(where: { head.contains(prefix: $0) }) else {

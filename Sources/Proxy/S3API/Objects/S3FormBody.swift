@@ -9,6 +9,8 @@ import StorageWire
 struct S3FormBody {
     private let request: ProxyRequest
     private var parser: MultipartParser
+    /// The content type of the file's own part, once the fields are read.
+    private(set) var fileType: [UInt8]?
 
     private final class Discarder: BodyConsumer {
         func receive(_ chunk: ByteBuffer) {}
@@ -36,6 +38,7 @@ struct S3FormBody {
             let name = disposition["name"] ?? []
             guard !name.equalsIgnoringCase("file") else {
                 form.substitute(filename: disposition["filename"] ?? [])
+                fileType = headers.value(of: "content-type").map { Array($0) }
                 return form
             }
             var value: [UInt8] = []

@@ -16,12 +16,13 @@ enum S3FormUpload {
         try gate.requirePayer(of: bucket)
         let key = try bucket.dialect.requireKey(Self.key(of: form, request))
         let name = ObjectName(account: bucket.head.account, container: bucket.head.container, object: key)
-        let fields = try headerFields(of: form)
+        let type = bucket.dialect.isMinIO ? body.fileType ?? Array("application/octet-stream".utf8) : nil
+        let fields = try headerFields(of: form, defaultType: type)
         request.s3.fields = fields
         if let owner = form.value(of: "x-amz-expected-bucket-owner"), !owner.isEmpty, owner != name.account {
             throw S3Error(.accessDenied)
         }
-        var metadata = try metadata(of: form, fields, request)
+        var metadata = try metadata(of: form, fields, in: bucket, request)
         let file = try S3FormFile(fields: fields, lengths: policy?.lengths)
 
         // The bucket was looked up before the fields came, which may have taken long.
@@ -72,19 +73,23 @@ enum S3FormUpload {
     }
 
     /// The fields that stand for the headers of PutObject.
-    private static func headerFields(of form: PostForm) throws(S3Error) -> [MetadataItem] {
-        let fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
+    private static func headerFields(of form: PostForm, defaultType: [UInt8]?) throws(S3Error) -> [MetadataItem] {
+        var fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
             .map { MetadataItem(name: $0.name, value: $0.value) }
+        // An empty field counts, because the form's policy may have demanded it.
+        if let defaultType, form.value(of: "content-type") == nil {
+            fields.append(MetadataItem(name: Array("Content-Type".utf8), value: defaultType))
+        }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
         try S3Inputs.check(fields, of: .other)
         return fields
     }
 
     /// Also shows the tags to the conditions of policies.
-    private static func metadata(of form: PostForm, _ fields: [MetadataItem], _ request: ProxyRequest) throws(S3Error)
-        -> ObjectMetadata
-    {
-        var metadata = try ObjectMetadata(s3: fields, in: request.cluster)
+    private static func metadata(
+        of form: PostForm, _ fields: [MetadataItem], in bucket: ContainerFacts, _ request: ProxyRequest
+    ) throws(S3Error) -> ObjectMetadata {
+        var metadata = try ObjectMetadata(s3: fields, in: bucket, request.cluster)
         // Invalid fields are refused before the permit, which may archive the present object.
         _ = try Encryption(fields)
         if let text = form.value(of: "tagging") {

@@ -22,9 +22,10 @@ extension ObjectMetadata {
     ///
     /// - Parameter policyOfClass: the storage policy that a storage class is, if any.
     /// - Throws: `MetadataTooLarge`, `InvalidStorageClass`, `InvalidArgument`.
-    init(s3 headers: some HeaderFields, policyOfClass: (UnsafeRawBufferPointer) -> UInt8? = { _ in nil })
-        throws(S3Error)
-    {
+    init(
+        s3 headers: some HeaderFields, dialect: BucketDialect = .amazon,
+        policyOfClass: (UnsafeRawBufferPointer) -> UInt8? = { _ in nil }
+    ) throws(S3Error) {
         self.init(contentType: Self.defaultType)
         var failure: S3Error?
         var size = 0
@@ -35,7 +36,7 @@ extension ObjectMetadata {
             guard failure == nil, let first = name.first, Self.mayMatter(first) else { return }
             if name.hasPrefixIgnoringCase(Self.prefix) {
                 let own = name.dropFirst(Self.prefix.utf8CodeUnitCount)
-                let text = EncodedWords.decoded(Array(value))
+                let text = Self.text(of: Array(value), among: headers, dialect)
                 size += own.count + text.count
                 let stored = Array("X-Object-Meta-".utf8) + MetadataName.canonical(own)
                 items.merge(MetadataItem(name: stored, value: text))
@@ -87,6 +88,14 @@ extension ObjectMetadata {
         label(nominalClass)
     }
 
+    /// MinIO's dialect keeps a value as it came, except what another site's replication has encoded.
+    private static func text(of value: [UInt8], among headers: some HeaderFields, _ dialect: BucketDialect) -> [UInt8] {
+        let decoded = EncodedWords.decoded(value)
+        guard dialect.isMinIO, decoded != value else { return decoded }
+        let isReplica = headers.value(of: "x-ringfort-origin") != nil && headers.value(of: "x-ringfort-import") == nil
+        return isReplica && EncodedWords.encoded(decoded) == value ? decoded : value
+    }
+
     /// All names that matter begin with one of these letters, and many others don't.
     private static func mayMatter(_ first: UInt8) -> Bool {
         switch ASCII.lower(first) {
@@ -105,8 +114,10 @@ extension ObjectMetadata {
 
 extension ObjectMetadata {
     /// The metadata of a new object, which may name any storage class of the cluster that is not deprecated.
-    init(s3 fields: some HeaderFields, in cluster: Cluster) throws(S3Error) {
-        try self.init(s3: fields) { name in cluster.policy(ofClass: Array(name)).flatMap { $0.isDeprecated ? nil : $0.index } }
+    init(s3 fields: some HeaderFields, in bucket: ContainerFacts, _ cluster: Cluster) throws(S3Error) {
+        try self.init(s3: fields, dialect: bucket.dialect) { name in
+            cluster.policy(ofClass: Array(name)).flatMap { $0.isDeprecated ? nil : $0.index }
+        }
     }
 }
 
@@ -124,11 +135,14 @@ extension StaticString {
 
 extension MetadataItem {
     /// The header that the S3 API tells of an item by; `nil` for what only the Swift API has.
-    var s3: MetadataItem? {
+    var s3: MetadataItem? { s3(in: .amazon) }
+
+    func s3(in dialect: BucketDialect) -> MetadataItem? {
         let prefix = MetadataTarget.object.prefix
         if name.hasPrefixIgnoringCase(prefix) {
             let own = name.dropFirst(prefix.utf8CodeUnitCount).map(ASCII.lower)
-            return MetadataItem(name: Array("x-amz-meta-".utf8) + own, value: EncodedWords.encoded(value))
+            let text = dialect.isMinIO ? value : EncodedWords.encoded(value)
+            return MetadataItem(name: Array("x-amz-meta-".utf8) + own, value: text)
         }
         return name.hasPrefixIgnoringCase("X-") || S3Item.isOne(name) ? nil : self
     }

@@ -32,7 +32,7 @@ enum S3NewObject {
 
     /// The metadata in the request's headers, with the object's owner, ACL and locks.
     static func metadata(_ request: ProxyRequest, _ permit: ObjectPermit) throws(S3Error) -> ObjectMetadata {
-        var metadata = try ObjectMetadata(s3: request.head, in: request.cluster)
+        var metadata = try ObjectMetadata(s3: request.head, in: permit.bucket, request.cluster)
         for item in try accessItems(request, permit) { metadata.items.set(item) }
         return metadata
     }

@@ -25,6 +25,7 @@ enum S3ObjectHeaders {
         if !object.view.etag.isEmpty { headers.append("ETag", bytes: Preconditions.quoted(object.view.etag)) }
         headers.append("Last-Modified", bytes: object.date.header)
         headers.append("Accept-Ranges", "bytes")
+        if permit.bucket.dialect.isMinIO, !request.s3.isWebsite { headers.append("X-Content-Type-Options", "nosniff") }
         addItems(of: object, parameters, to: &headers)
         if object.options.keepsPointer {
             let keepsManifest = S3StoredVersion.keepsManifest(of: object.head, lock: permit.bucket.lock)
@@ -71,6 +72,7 @@ enum S3ObjectHeaders {
     private static func addItems(
         of object: OpenObject, _ parameters: QueryParameters, to headers: inout ResponseHeaders
     ) {
+        let dialect = object.permit.bucket.dialect
         var missing = 0
         for item in object.head.headers {
             switch item.name {
@@ -92,7 +94,7 @@ enum S3ObjectHeaders {
                     headers.append("x-ringfort-ciphertext", bytes: ciphertext.text)
                 }
             default:
-                guard let item = MetadataItem(name: item.name, value: item.value).s3 else { continue }
+                guard let item = MetadataItem(name: item.name, value: item.value).s3(in: dialect) else { continue }
                 // Only the Swift API has names outside ASCII.
                 guard item.name.allSatisfy({ $0 < 128 }) else {
                     missing += 1

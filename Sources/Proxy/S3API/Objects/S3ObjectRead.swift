@@ -73,7 +73,7 @@ enum S3ObjectRead {
         var options = ReadOptions(of: request)
         options.isSubjectOfResponse = true
         if !call.parameters.isEmpty {
-            if request.identity == nil,
+            if request.identity == nil, request.bucket?.dialect.isMinIO != true,
                 S3ObjectHeaders.overrides.contains(where: { call.parameters.contains($0.parameter) })
             {
                 throw S3Error(

@@ -26,7 +26,9 @@ enum S3Replicas {
             throw S3Error(.invalidArgument, "versionId must name the version in x-ringfort-origin.")
         }
         let change = permit.change(by: replica)
-        guard isDelete else { return try await change.merge(ObjectMetadata(s3: request.head, in: request.cluster)) }
+        guard isDelete else {
+            return try await change.merge(ObjectMetadata(s3: request.head, in: permit.bucket, request.cluster))
+        }
         guard version == nil else { return (try await change.delete(), nil) }
         if try await permit.writeMarker(of: replica) { return (.stored, nil) }
         return try await change.merge(ObjectMetadata(contentType: StoredType.deleteMarker))

@@ -110,7 +110,7 @@ final class S3Call: APICall {
     func finishHeaders(_ headers: inout ResponseHeaders, of request: ProxyRequest) {
         let head = request.head
         guard head.contains(.origin), head.method != .options, let origin = head.value(of: "origin"),
-            let rules = bucketForCORS?.corsRules ?? request.settings?.corsRules
+            let rules = S3CORS.rules(of: bucketForCORS, request)
         else { return }
         let method = head.value(of: "access-control-request-method") ?? Array(head.methodBytes)
         for (name, value) in rules.answer(origin: origin, method: method, isPreflight: false) ?? [] {
@@ -122,6 +122,7 @@ final class S3Call: APICall {
 
     func response(to request: ProxyRequest, for error: any Error) -> ProxyResponse {
         let error = self.error(for: error, of: request)
+        if let allowed = S3CORS.preflightWithoutBucket(request, after: error) { return allowed }
         errorCode = error.code
         guard !isWebsite else { return S3WebsiteRead.plainPage(for: error, request) }
         var headers = request.headers()

@@ -147,6 +147,7 @@ final class S3Route: Sendable {
         guard bucket.isOpen(toRecovery: request.requester.isRecovery) else {
             throw bucket.isBeingRecovered ? S3Error(.serviceUnavailable, RecoveryMark.message) : S3Error(.accessDenied)
         }
+        if bucket.dialect.isMinIO { call.parameters.removeIfEmpty("versionId") }
         if bucket.dialect == .minio, let key = call.address.key {
             // At its source, the key without the slash is another object.
             guard !bucket.dialect.hides(key) || !request.isCopyFromOtherStore else {

@@ -7,8 +7,10 @@ package enum BucketDialect: String, Sendable {
 
     package init?(_ text: some Collection<UInt8>) { self.init(rawValue: String(decoding: text, as: UTF8.self)) }
 
+    package var isMinIO: Bool { self != .amazon }
+
     /// Whether ACLs are accepted, need no right and grant nothing.
-    package var ignoresACLs: Bool { self != .amazon }
+    package var ignoresACLs: Bool { isMinIO }
 
     /// The key of the object that a client means by `given`.
     package func key(_ given: [UInt8]) -> [UInt8] {

@@ -25,7 +25,10 @@ package final class ProxySettings: Sendable {
     /// `nil` when no host names the website of a bucket.
     package let websiteDomains: BucketDomains?
     /// For the buckets that have none of their own.
-    package let corsRules: CORSRules?
+    package let corsRules, minioCORSRules: CORSRules?
+    /// In seconds; 0 if uploads never expire.
+    let uploadExpiry: Int64
+    static let standardUploadExpiry: Int64 = 86_400
     /// Of new buckets; `nil` if it is not set.
     package let dialect: BucketDialect?
     /// Whether the cluster key may encrypt objects, and the SSE-KMS ids that name it.
@@ -90,7 +93,10 @@ package final class ProxySettings: Sendable {
         hostNames = try HostNames(values)
         bucketDomains = try BucketDomains(values, .bucketDomains)
         websiteDomains = try BucketDomains(values, .websiteDomains)
-        corsRules = CORSRules(origins: values.list(.corsOrigins).map { Array($0.utf8) })
+        let origins = values.list(.corsOrigins).map { Array($0.utf8) }
+        corsRules = CORSRules(origins: origins)
+        minioCORSRules = CORSRules(origins: origins, allowsCredentials: true)
+        uploadExpiry = Int64(try values.number(.uploadExpiry, in: 0...315_360_000))
         guard let named = BucketDialect(rawValue: values.text(.dialect)) else { throw values.wrong(.dialect) }
         dialect = values.values[Setting.dialect.rawValue] == nil ? nil : named
         hasStoreKey = values.text(.storeKey) != Setting.noStoreKey

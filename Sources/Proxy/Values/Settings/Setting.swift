@@ -19,6 +19,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case websiteDomains = "s3.website-domains"
     case corsOrigins = "s3.cors-origins"
     case dialect = "s3.dialect"
+    case uploadExpiry = "s3.upload-expiry"
     case storeKey = "s3.store-key"
     case logSeconds = "s3.log-seconds"
     case lifecycleDay = "s3.lifecycle-day"
@@ -131,6 +132,8 @@ package enum Setting: String, CaseIterable, Sendable {
         case .websiteDomains: (.domains, "", "BUCKET.DOMAIN shows the website of a bucket.")
         case .corsOrigins: (.origins, "", "Websites whose pages can call the buckets that have no CORS rules.")
         case .dialect: (.dialect, "s3", "The dialect of new buckets. A store of `minio server` defaults to minio.")
+        case .uploadExpiry:
+            (.seconds, "86400", "How long an idle multipart upload stays in a bucket of MinIO's dialect; 0 for ever.")
         case .storeKey: (.keyID, "", "SSE-KMS ids for the store's own key; none refuses SSE-S3 and SSE-KMS.")
         case .acceptedRisks: (.checks, "", "Open defaults of an earlier release that `doctor` no longer reports.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")

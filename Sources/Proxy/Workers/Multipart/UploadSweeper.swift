@@ -4,7 +4,7 @@ import Ring
 package import StorageWire
 
 /// The worker that removes what writes have left behind: unused parts (`UnusedPartsSweep`), pending versions
-/// (`PendingVersionSweep`) and writes to deleted buckets (`LateWriteSweep`).
+/// (`PendingVersionSweep`), idle uploads (`IdleUploadSweep`) and writes to deleted buckets (`LateWriteSweep`).
 ///
 /// It looks for unused parts in a bucket only after a change, and for at most a hundredth of the time.
 package final class UploadSweeper: @unchecked Sendable {
@@ -42,9 +42,11 @@ package final class UploadSweeper: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             let versions = PendingVersionSweep(walk)
-            walk.start { [self] (bucket, state) async throws(OperationError) in
+            let uploads = IdleUploadSweep(walk)
+            walk.start(if: uploads.beginPass) { [self] (bucket, state) async throws(OperationError) in
                 guard state.isLive else { return try await LateWriteSweep(walk: walk, bucket: bucket).run() }
                 try await versions.visit(bucket, state)
+                await uploads.visit(bucket, state)
                 await sweepPartsIfDue(bucket, state)
                 walk.rest(bucket, until: swept[bucket.shareHash]?.change == state.lastChange ? .max : 0)
             }
@@ -54,6 +56,8 @@ package final class UploadSweeper: @unchecked Sendable {
     package func stop() {
         walk.eventLoop.execute { [self] in walk.stop() }
     }
+
+    package func use(_ settings: ProxySettings?) { walk.use(settings) }
 
     /// Runs a pass now, or once more after the current one.
     func run() -> EventLoopFuture<Void> { walk.run() }
