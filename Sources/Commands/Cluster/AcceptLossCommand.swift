@@ -61,7 +61,7 @@ struct AcceptLossCommand: ParsableCommand {
             if !store.json { for name in discarded { print("Gave up \(name).") } }
             do {
                 reports = try ListingRepairRun(client, data: store.data, waiting: Self.backfillTime).run { _ in true }
-                    .reports.filter { $0.removed > 0 || !$0.losses.isEmpty }
+                    .reports.filter { $0.removed > 0 || $0.unlisted > 0 || !$0.losses.isEmpty }
             } catch {
                 let next = status.state == "records lost" ? "this command again" : "`ringfort bucket repair --all`"
                 throw CommandError(
@@ -73,6 +73,7 @@ struct AcceptLossCommand: ParsableCommand {
             if status.quarantined > 0, let left = try after.findings().first(where: \.isProblem) {
                 throw CommandError("some losses remain. \(left.message) \(left.fix)")
             }
+            try reports.checkAllListed()
         }
     }
 }

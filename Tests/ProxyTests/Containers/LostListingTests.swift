@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import Ring
 import S3Protocol
@@ -215,6 +216,22 @@ struct LostListingTests {
         cluster.purgeRow(of: cluster.target("kept"), at: Timestamp(ticks: Clock.ticks(skew: 1_000)))
         #expect(try await repairAll(cluster).map(\.objects) == [1])
         #expect(await cluster.list() == ["kept"])
+        try await cluster.stop()
+    }
+
+    @Test("before the upgrade's finish, such an object is reported as unlisted")
+    func purgedDeletionBeforeTheFinish() async throws {
+        let cluster = try await TestCluster(formats: .release1)
+        #expect(await cluster.create().isStored)
+        try store(["kept", "kept-too", "stale"], in: cluster)
+        let later = Timestamp(ticks: Clock.ticks(skew: 1_000))
+        for name in ["kept", "stale"] { cluster.purgeRow(of: cluster.target(name), at: later) }
+        // The first replica has missed this deletion.
+        for device in 1..<3 { try cluster.store(nil, as: cluster.target("stale"), at: later, on: device) }
+        let reports = try await repairAll(cluster)
+        #expect(reports.map(\.unlisted) == [1])
+        #expect(reports.map(\.unlistedKeys) == [["kept"]])
+        #expect(await cluster.list() == ["kept-too"])
         try await cluster.stop()
     }
 

@@ -48,10 +48,12 @@ struct BucketRepairCommand: ParsableCommand, ProjectArgument {
         if let name, reports.isEmpty { throw CommandError("there is no bucket \(name)") }
         if store.json {
             let result = JSONValue(fields: ["buckets": reports.map(\.json), "damaged_objects": damaged])
-            return print(result.text)
+            print(result.text)
+            return try reports.checkAllListed()
         }
         for line in reports.flatMap(\.lines) { print(line) }
         if damaged > 0 { print("\(damaged) object(s) in the cluster have no readable replica, and were not added.") }
+        try reports.checkAllListed()
         print("Repaired \(reports.count) bucket(s).")
     }
 
@@ -73,11 +75,22 @@ extension ListingRepair {
     }
 }
 
+extension [ListingRepair.Report] {
+    func checkAllListed() throws {
+        let count = reduce(0) { $0 + $1.unlisted }
+        guard count > 0 else { return }
+        throw CommandError(
+            "\(count) object(s) can be read, but are still not listed. Run `ringfort upgrade finish`, "
+                + "and then `ringfort bucket repair --all`")
+    }
+}
+
 extension ListingRepair.Report {
     var json: JSONValue {
         JSONValue(fields: [
             "bucket": bucket.path, "lost": losses.map(\.rawValue), "objects": objects, "bytes": bytes, "rows": rows,
             "removed": removed, "removed_keys": removedKeys, "other_policy": otherPolicy, "gone": isGone,
+            "unlisted": unlisted, "unlisted_keys": unlistedKeys,
         ])
     }
 
@@ -92,6 +105,8 @@ extension ListingRepair.Report {
             lines.append("  \(otherPolicy) object(s) of an earlier bucket are in another policy, and stay unlisted.")
             lines.append("  To get them back, delete this bucket, create it in their policy, and repair it again.")
         }
+        if unlisted > 0 { lines.append("  \(unlisted) object(s) or parts could not be listed.") }
+        lines += unlistedKeys.map { "    \($0)" }
         if removed > 0 { lines.append("  Removed \(removed) entries whose objects or parts are gone.") }
         return lines + removedKeys.map { "    \($0)" }
     }

@@ -15,7 +15,7 @@ final class BucketRebuild {
     private let began: Timestamp
     private var layout: ShardLayout
     private var lostShards: [UInt64]
-    private var report: ListingRepair.Report
+    private(set) var report: ListingRepair.Report
     /// What the objects tell of a bucket whose own table is lost.
     private var newest: (timestamp: Timestamp, policy: UInt8)?
     private var oldest: Timestamp
@@ -70,8 +70,7 @@ final class BucketRebuild {
     /// Lists objects that a scan of a storage policy has found on one replica, if they still exist.
     func add(_ found: [ObjectScan.Object], policy: UInt8) throws {
         guard !before.isDeleted else { return }
-        let bucketPolicy = before.root.wasCreated ? before.root.head?.policy : nil
-        let own = found.filter { UploadName.policy(of: $0.head.object) ?? bucketPolicy ?? policy == policy }
+        let own = self.own(found, policy: policy)
         report.otherPolicy += found.count - own.count
         let objects = try read(own.map(\.head.object), policy: policy).enumerated().compactMap { index, reading in
             switch reading {
@@ -81,6 +80,12 @@ final class BucketRebuild {
         }
         for object in objects { learn(from: object, policy: policy) }
         try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.timestamp) })
+    }
+
+    /// Leaves out the objects of an earlier bucket that had another storage policy.
+    private func own(_ found: [ObjectScan.Object], policy: UInt8) -> [ObjectScan.Object] {
+        let bucketPolicy = before.root.wasCreated ? before.root.head?.policy : nil
+        return found.filter { UploadName.policy(of: $0.head.object) ?? bucketPolicy ?? policy == policy }
     }
 
     private func learn(from object: ObjectScan.Object, policy: UInt8) {
@@ -125,14 +130,14 @@ final class BucketRebuild {
 
     /// Opens the listing after the scan, and removes the rows of objects that are gone.
     ///
-    /// - Returns: `nil` if there is no such bucket.
-    func finish() throws -> ListingRepair.Report? {
+    /// - Returns: whether there is such a bucket.
+    func finish() throws -> Bool {
         report.losses = before.losses(hasObjects: newest != nil, now: began)
         try merge(lostShards.map(state(ofLost:)))
         // A client may have created it since.
         if report.losses.contains(.table), try !proxy.state(of: before.target).wasCreated { try restoreTable() }
         let root = try proxy.state(of: before.target)
-        guard root.wasCreated, let head = root.head, !before.isDeleted else { return nil }
+        guard root.wasCreated, let head = root.head, !before.isDeleted else { return false }
         try protect(head)
         let counted = try proxy.now()
         var isLive = false
@@ -141,9 +146,26 @@ final class BucketRebuild {
             try prune(page.rows.filter { !$0.deleted }, policy: head.policy)
             try revive(page.rows.filter(\.deleted), policy: head.policy)
         }
-        guard isLive else { return nil }
+        guard isLive else { return false }
         if !report.losses.isEmpty || before.accountRow == nil { try listInAccount(head, at: counted) }
-        return report
+        return true
+    }
+
+    /// Notes the objects of a second scan that have no row after `finish`. Below format level 1.1, a table drops a row
+    /// whose later deletion it has purged, and does not say so.
+    func check(_ found: [ObjectScan.Object], policy: UInt8) throws {
+        let target = before.target
+        let names = own(found, policy: policy).map(\.head.object)
+        let hasRow = try proxy.map(names) { loop, name in
+            let query = ListTable(table: target.address(0), limit: 1, prefix: name, includesDeleted: true)
+            return try await loop.replicas.page(target, query).rows.first?.name == name
+        }
+        let missing = zip(names, hasRow).filter { !$0.1 }.map(\.0)
+        // The row of a later write may be on its way.
+        for case (let name, .success(let stored?)) in zip(missing, try read(missing, policy: policy))
+        where stored.timestamp < began {
+            report.noteUnlisted(name)
+        }
     }
 
     private func state(ofLost shard: UInt64) -> ShardState {

@@ -1,3 +1,4 @@
+import Daemon
 package import NIOCore
 import Ring
 import StorageWire
@@ -18,6 +19,9 @@ package struct ListingRepair {
         /// Rows whose objects are gone, and the keys of the first `maxNames` of them.
         package var removed = 0
         package var removedKeys: [String] = []
+        /// Objects that it could not list, and the keys of the first `maxNames` of them; see `BucketRebuild.check`.
+        package var unlisted = 0
+        package var unlistedKeys: [String] = []
         /// Objects of an earlier bucket of this name, which had another storage policy.
         package var otherPolicy = 0
         /// Whether nothing was left of it but its entry in an account of unknown name, which has been removed.
@@ -29,9 +33,18 @@ package struct ListingRepair {
 
         mutating func noteRemoved(_ name: [UInt8]) {
             removed += 1
-            guard removedKeys.count < Self.maxNames, !name.lexicographicallyPrecedes(UploadName.end) else { return }
+            Self.note(name, in: &removedKeys)
+        }
+
+        mutating func noteUnlisted(_ name: [UInt8]) {
+            unlisted += 1
+            Self.note(name, in: &unlistedKeys)
+        }
+
+        private static func note(_ name: [UInt8], in keys: inout [String]) {
+            guard keys.count < maxNames, !name.lexicographicallyPrecedes(UploadName.end) else { return }
             let version = VersionName.decode(name).map { $0.object + Array("?versionId=".utf8) + $0.id.s3Text }
-            removedKeys.append(BucketName.printable(version ?? name))
+            keys.append(BucketName.printable(version ?? name))
         }
     }
 
@@ -115,23 +128,23 @@ package struct ListingRepair {
             rebuilds[name] = try BucketRebuild(name, shards: traces.shards, proxy)
         }
         if rebuilds.values.contains(where: \.hasNewRoutes) { try proxy.pause(for: ContainerFactsCache.lifetime) }
-        var damaged = 0
-        for policy in proxy.cluster.policies {
-            var scan = ObjectScan(proxy, policy: policy.index, pageSize: Self.scanPageSize)
-            while let objects = try scan.next() {
-                for (name, found) in Dictionary(grouping: objects, by: \.bucket) where isWanted(name) {
-                    let rebuild = try rebuilds[name] ?? BucketRebuild(name, shards: [], proxy)
-                    rebuilds[name] = rebuild
-                    try rebuild.add(found, policy: policy.index)
-                }
-                try progress(.scanning(policy: policy.name, done: scan.progress))
-            }
-            damaged += scan.damaged
+        let damaged = try scanObjects(proxy, progress) { name, found, policy in
+            guard isWanted(name) else { return }
+            let rebuild = try rebuilds[name] ?? BucketRebuild(name, shards: [], proxy)
+            rebuilds[name] = rebuild
+            try rebuild.add(found, policy: policy)
         }
-        var reports: [Report] = try rebuilds.sorted { $0.key < $1.key }.compactMap { name, rebuild in
+        var finished: [BucketName: BucketRebuild] = [:]
+        for (name, rebuild) in rebuilds.sorted(by: { $0.key < $1.key }) {
             try progress(.opening(name))
-            return try rebuild.finish()
+            if try rebuild.finish() { finished[name] = rebuild }
         }
+        if proxy.cluster.formats < .release1Point1, !finished.isEmpty {
+            _ = try scanObjects(proxy, progress) { name, found, policy in
+                try finished[name]?.check(found, policy: policy)
+            }
+        }
+        var reports = finished.sorted { $0.key < $1.key }.map(\.value.report)
         for account in survey.unnamedAccounts.sorted() {
             let rebuilt = Set(
                 rebuilds.keys.filter { proxy.cluster.hasher.hash(account: $0.account) == account }.map(\.container))
@@ -141,6 +154,25 @@ package struct ListingRepair {
             }
         }
         return (reports, damaged)
+    }
+
+    /// Visits all objects, by bucket and storage policy. Returns the number of those without a readable replica.
+    private func scanObjects(
+        _ proxy: BlockingProxy, _ progress: (Step) throws -> Void,
+        visit: (BucketName, [ObjectScan.Object], _ policy: UInt8) throws -> Void
+    ) throws -> Int {
+        var damaged = 0
+        for policy in proxy.cluster.policies {
+            var scan = ObjectScan(proxy, policy: policy.index, pageSize: Self.scanPageSize)
+            while let objects = try scan.next() {
+                for (name, found) in Dictionary(grouping: objects, by: \.bucket) {
+                    try visit(name, found, policy.index)
+                }
+                try progress(.scanning(policy: policy.name, done: scan.progress))
+            }
+            damaged += scan.damaged
+        }
+        return damaged
     }
 
     /// A bucket's table cannot be restored without its account's name, and its entry would make all its requests fail.
