@@ -17,6 +17,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     private let sources: [FragmentSurvey.Copy]
     /// `nil` for a copy.
     private let transform: FragmentTransform?
+    private let turn: FragmentLane.Turn
     private let eventLoop: any EventLoop
     private let promise: EventLoopPromise<ObjectFetch.Outcome>
     private var calls: [any StorageCall] = []
@@ -32,7 +33,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     /// - Parameter sources: from `FragmentSurvey.sources`.
     init(
         _ key: ObjectKey, index: Int, timestamp: Timestamp, scheme: ErasureScheme, from sources: [FragmentSurvey.Copy],
-        to log: DeviceLog, server: ObjectServer, on eventLoop: any EventLoop
+        to log: DeviceLog, server: ObjectServer, turn: FragmentLane.Turn, on eventLoop: any EventLoop
     ) {
         self.key = key
         self.index = index
@@ -40,6 +41,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
         self.sources = sources
         self.log = log
         self.server = server
+        self.turn = turn
         self.eventLoop = eventLoop
         let indexes = sources.map(\.index)
         transform = indexes == [index] ? nil : FragmentTransform(scheme, from: indexes, to: [index])
@@ -85,9 +87,13 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     }
 
     private func stage() {
+        blob = log.packer.stage(length: length, policy: key.policy)
+        // A source on this node replies before `start` has noted its call.
+        guard blob == nil else { return eventLoop.execute { [self] in readNext() } }
         run { [log, length, key] () -> any StagedBody in
-            try log.packer.stage(length: length, policy: key.policy)
-                ?? log.stageBlob(expectedLength: length, policy: key.policy)
+            let blob = try log.stageBlob(expectedLength: length, policy: key.policy)
+            if length == 0 { try blob.seal() }
+            return blob
         } then: { [self] staged in
             blob = staged
             readNext()
@@ -96,13 +102,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
 
     private func readNext() {
         guard let blob else { return }
-        guard blob.length < length else {
-            return run {
-                try blob.seal()
-            } then: { [self] in
-                submit(blob)
-            }
-        }
+        guard blob.length < length else { return submit(blob) }
         let message = ReadBody(offset: blob.length, length: Int(min(Self.piece, length - blob.length)))
         pieceLength = message.length
         pieces = Array(repeating: nil, count: sources.count)
@@ -112,16 +112,18 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     private func append(_ inputs: [ByteBuffer]) {
         guard let blob else { return }
         pieces = []
-        run { [transform] in
+        run { [transform, length] in
             for bytes in transform?.apply(to: inputs) ?? inputs { try blob.append(bytes) }
-            if blob.isSyncDue() { blob.syncAhead() }
+            if blob.length == length { try blob.seal() } else if blob.isSyncDue() { blob.syncAhead() }
         } then: { [self] in
             readNext()
         }
     }
 
     private func submit(_ blob: any StagedBody) {
+        guard !isOver else { return }
         endCalls()
+        turn.awaitCommit(of: length)
         let write = Write.restore(
             key, timestamp: timestamp.rawValue, dataTimestamp: Fragment.dataTimestamp(index: index).rawValue,
             metadata: sources[0].head, body: blob.body)

@@ -34,18 +34,19 @@ struct RebuildGates: Sendable {
     }
 
     /// Calls `rebuild` on this event loop when there is room for sources with so many bytes together.
-    func run(bytes: Int64, _ rebuild: @escaping @Sendable () -> EventLoopFuture<ObjectFetch.Outcome>)
-        -> EventLoopFuture<ObjectFetch.Outcome>
+    ///
+    /// - Parameter rebuild: holds that room until its future ends.
+    func run(bytes: Int64, _ rebuild: @escaping @Sendable () -> EventLoopFuture<FragmentLane.Work>) -> FragmentLane.Work
     {
         let size = Self.sizeClasses.count { $0.bytes < bytes }
-        let outcome = own[size].run { () -> EventLoopFuture<ObjectFetch.Outcome> in
+        let outcome = own[size].run { () -> EventLoopFuture<FragmentLane.Work> in
             guard let shared else { return rebuild() }
             return shared.eventLoop.flatSubmit {
                 let outcome = shared.gates[size].run { eventLoop.flatSubmit(rebuild) }
-                return outcome ?? Self.refusal(on: shared.eventLoop)
+                return outcome ?? shared.eventLoop.makeSucceededFuture(Self.refusal(on: eventLoop))
             }.hop(to: eventLoop)
         }
-        return outcome ?? Self.refusal(on: eventLoop)
+        return outcome?.flatMap { $0 } ?? Self.refusal(on: eventLoop)
     }
 
     private static func gates(for loops: Int, on eventLoop: any EventLoop) -> [TaskGate] {

@@ -47,6 +47,7 @@ final class Reconstructor: @unchecked Sendable {
         var ownerOfDamaged: PathHash?
         /// A device that wants to give up its copy.
         var leavingDevice: UInt16?
+        var turn: FragmentLane.Turn
 
         /// The index of the fragment that belongs on the device; `nil` if it is not a primary.
         var index: Int? { primaries.firstIndex(of: device) }
@@ -88,7 +89,8 @@ final class Reconstructor: @unchecked Sendable {
     ///   - version: what `source` has. The maximum timestamp stands for a source that wants to hand its copy over.
     ///   - source: the device itself, if its own copy is damaged or may be garbage.
     func reconcile(
-        _ version: ReplicaVersion, space: UInt8, on device: UInt16, _ log: DeviceLog, from source: UInt16
+        _ version: ReplicaVersion, space: UInt8, on device: UInt16, _ log: DeviceLog, from source: UInt16,
+        in turn: FragmentLane.Turn
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         guard let policy = Fragment.policy(ofSpace: space), let whole = settings.placement(policy),
             let placement = whole.fragments
@@ -104,7 +106,7 @@ final class Reconstructor: @unchecked Sendable {
                 key: key, device: device, log: log, policy: policy, records: whole.replicas, placement: placement,
                 primaries: placement.primaries(of: key.hash), own: own,
                 ownerOfDamaged: damagedHead.flatMap(Fragment.object(ofHead:)),
-                leavingDevice: version.timestamp.rawValue == .max ? source : nil)
+                leavingDevice: version.timestamp.rawValue == .max ? source : nil, turn: turn)
             if subject.leavingDevice != nil, own.kind == .tombstone || subject.hasOwnFragment {
                 return done(.stored(bytes: 0))
             }
@@ -291,10 +293,10 @@ final class Reconstructor: @unchecked Sendable {
                     to: subject.log)
             }
             return rebuilds.run(bytes: length * Int64(sources.count)) { [self] in
-                FragmentRebuild(
+                let rebuild = FragmentRebuild(
                     subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,
-                    to: subject.log, server: server, on: eventLoop
-                ).start()
+                    to: subject.log, server: server, turn: subject.turn, on: eventLoop)
+                return subject.turn.task(for: rebuild.start())
             }
         }.nonisolated()
     }

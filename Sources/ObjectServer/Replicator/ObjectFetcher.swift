@@ -52,8 +52,6 @@ final class ObjectFetcher: @unchecked Sendable {
     /// And those of this many batches: of each one answer that is being written, and one that is on its way. They have a gate of their own, since they
     /// wait for fetches of single objects.
     private static let batchesAtOnce = 24
-    /// Small fragments that are rebuilt together share a commit, and a hard disk needs megabytes for each sync.
-    private static let fragmentsAtOnce = 128
     /// Beyond this a fetch fails at once; whoever asks has a limit below it.
     private static let maximumSinglesWaiting = 65_536
     private static let maximumBatchesWaiting = 1024
@@ -78,7 +76,7 @@ final class ObjectFetcher: @unchecked Sendable {
         weak var log: DeviceLog?
         let singles, awaited, batches: TaskGate
         /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
-        let fragments: TaskGate
+        let fragments: FragmentLane
     }
 
     private func gates(of device: UInt16, _ log: DeviceLog) -> Gates {
@@ -88,7 +86,7 @@ final class ObjectFetcher: @unchecked Sendable {
             singles: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             awaited: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             batches: TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop),
-            fragments: TaskGate(width: Self.fragmentsAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
+            fragments: FragmentLane(maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
         gates[device] = new
         return new
     }
@@ -144,10 +142,17 @@ final class ObjectFetcher: @unchecked Sendable {
         let before = lastOfFamily[family] ?? eventLoop.makeSucceededFuture(.nothing)
         let fetch = before.flatMap { [self] _ -> EventLoopFuture<ObjectFetch.Outcome> in
             let gates = self.gates(of: device, log)
-            let gate = Fragment.isSpace(policy) ? gates.fragments : isAwaited ? gates.awaited : gates.singles
-            let started = gate.run { [self] in
-                start(version, place, log, source, reserveAccess, isAwaited)
-            }
+            let started =
+                if Fragment.isSpace(policy) {
+                    gates.fragments.run { [self] turn in
+                        reconstructor?.reconcile(version, space: policy, on: device, log, from: source, in: turn)
+                            ?? failed(.busy, "this node has no storage policy with erasure coding")
+                    }
+                } else {
+                    (isAwaited ? gates.awaited : gates.singles).run { [self] in
+                        start(version, place, log, source, reserveAccess, isAwaited)
+                    }
+                }
             return started ?? failed(.busy, "too many fetches wait")
         }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
@@ -204,10 +209,6 @@ final class ObjectFetcher: @unchecked Sendable {
         _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16, _ reserveAccess: ReserveAccess,
         _ isAwaited: Bool
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
-        if Fragment.isSpace(place.key.policy) {
-            return reconstructor?.reconcile(version, space: place.key.policy, on: place.device, log, from: source)
-                ?? failed(.busy, "this node has no storage policy with erasure coding")
-        }
         // What is not known at once is fetched: the device keeps the newer one.
         if let present = try? log.version(of: place.key, mayBlock: false), let kind = ReplicaVersion.Kind(present.kind)
         {
