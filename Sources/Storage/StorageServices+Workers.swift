@@ -64,7 +64,8 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withNamesIn: NotificationWorker.names, limit: 256, eventLoop: eventLoop)
+                on: $0, from: $1, withNamesIn: NotificationWorker.names, byStripe: true, limit: 256,
+                eventLoop: eventLoop)
         }
         return NotificationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,

@@ -91,6 +91,21 @@ struct IdlePassTests {
         #expect(try await pass() == [[], [], [3], [4]])
     }
 
+    @Test(arguments: [(false, [0]), (true, [2])] as [(Bool, [UInt8])])
+    func aStripeIsFoundByItsOwnNames(byStripe: Bool, expected: [UInt8]) async throws {
+        defer { log.close() }
+        for number in 0..<3 as Range<UInt8> {
+            var state = ShardState(table: 10 + UInt64(number))
+            (state.stripe, state.stripeCount, state.activated) = (UInt16(number), 3, Timestamp(rawValue: 1))
+            setHead(number) { $0.sharding = state }
+            addRow(number == 2 ? [0, 1] : [65], to: table(number))
+        }
+        let page = server.containers(
+            on: 0, from: HashRange.all.first, withNamesIn: [0], byStripe: byStripe, limit: 9,
+            eventLoop: MultiThreadedEventLoopGroup.singleton.next())
+        #expect(try await page.get().tables.flatMap(\.account) == expected)
+    }
+
     @Test func aPageOfSummariesSaysWhetherItsRangeHasMore() throws {
         defer { log.close() }
         for number in 0..<6 as Range<UInt8> { setHead(number) }

@@ -36,6 +36,32 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func eachStripeDeliversItsOwnEvents() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let hook = try await Hook(status: 200, on: cluster.eventLoop)
+        #expect(await cluster.create().isStored)
+        let (layout, table) = (ShardLayout().splitting(0, at: [], into: [[10, 11, 12]]).copied, cluster.container())
+        let stripes = layout.tables.map { id in
+            var state = layout.state(of: id)
+            state.activated = Timestamp(ticks: 1)
+            return state
+        }
+        try await cluster.run { loop in
+            try await loop.replicas.shards.publish(layout, of: table)
+            try await loop.replicas.shards.merge(stripes + layout.sourceStates, of: table)
+        }
+        try await cluster.addEvents(for: "hook", count: 30)
+        let names = try await cluster.run { try await $0.replicas.page(table, after: [], limit: 99).rows.map(\.name) }
+        for stripe in stripes {
+            let before = hook.requests
+            #expect(try await cluster.notify(after: 60, hook.settings, shard: stripe) == "")
+            #expect(hook.requests - before == names.count { layout.table(of: $0) == stripe.table })
+        }
+        #expect(hook.requests == 30)
+        #expect(await cluster.waitingEvents() == 0)
+        try await cluster.stop()
+    }
+
     @Test func theEventsOfARemovedTargetAreDroppedAfterThreeDays() async throws {
         let cluster = try await TestCluster(formats: .current)
         #expect(await cluster.create().isStored)
@@ -181,7 +207,8 @@ extension TestCluster {
     /// Runs a new worker on one container, so many seconds from now. Returns its last error.
     @discardableResult
     fileprivate func notify(
-        after seconds: Int, _ settings: ProxySettings?, passes: Int = 1, in table: TableTarget? = nil
+        after seconds: Int, _ settings: ProxySettings?, passes: Int = 1, in table: TableTarget? = nil,
+        shard: ShardState? = nil
     ) async throws -> String {
         let workers = WorkerPool(threads: 1)
         try workers.start()
@@ -189,7 +216,7 @@ extension TestCluster {
         let worker = NotificationWorker(
             eventLoop: eventLoop, workers: workers, interval: .hours(1),
             timestamps: TimestampSource(tieBreak: 96) { Clock.ticks(skew: seconds * 100_000) },
-            source: source(of: table ?? container()))
+            source: source(of: table ?? container(), shard: shard))
         worker.use(settings)
         worker.start()
         for _ in 0..<passes { try await worker.runPass().get() }
@@ -198,12 +225,14 @@ extension TestCluster {
     }
 
     /// Leads a worker to one container.
-    func source(of table: TableTarget) -> TableSource {
-        let (cluster, eventLoop, device) = (cluster, eventLoop, table.primaries[0])
-        let head = TableHead(
+    func source(of table: TableTarget, shard: ShardState? = nil) -> TableSource {
+        let (cluster, eventLoop) = (cluster, eventLoop)
+        let device = (shard.map { table.table($0.table, in: cluster) } ?? table).primaries[0]
+        var head = TableHead(
             account: table.account, container: table.container, policy: 0, created: .never, put: .never)
+        head.sharding = shard
         return TableSource(
-            devices: { [device] }, page: { _, _ in eventLoop.makeSucceededFuture(([head], nil)) },
+            devices: { [device] }, page: { [head] _, _ in eventLoop.makeSucceededFuture(([head], nil)) },
             cluster: { cluster }, limits: Self.limits)
     }
 }

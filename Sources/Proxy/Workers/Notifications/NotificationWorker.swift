@@ -7,8 +7,9 @@ import Synchronization
 
 /// Delivers the events that did not arrive when they happened, because the target was unreachable or the proxy died.
 ///
-/// Every node looks for such events on its devices; the first primary of a bucket does the work. An event waits until
-/// its target accepts it. Only the events of a target that the operator has removed are dropped, after three days.
+/// Every node looks for such events on its devices; the first primary of the table that lists them does the work, so
+/// the stripes of a bucket drain side by side. An event waits until its target accepts it. Only the events of a target
+/// that the operator has removed are dropped, after three days.
 package final class NotificationWorker: @unchecked Sendable {
     // Unchecked: everything but the settings happens on the event loop of `walk`.
 
@@ -105,9 +106,7 @@ package final class NotificationWorker: @unchecked Sendable {
     private func deliverEvents(of bucket: TableTarget, _ facts: ContainerFacts) async {
         var marker = WaitingEvent.names
         while true {
-            let query = ListTable(
-                table: bucket.address(0), limit: Self.pageSize, marker: marker, prefix: WaitingEvent.names)
-            guard let page = await walk.list(bucket, query.within(bucket.shareRange)), let first = page.rows.first,
+            guard let page = await listEvents(of: bucket, after: marker), let first = page.rows.first,
                 let target = WaitingEvent.decode(first.name)?.target
             else { return }
             control.note(activity: "telling of \(bucket.path)")
@@ -122,6 +121,20 @@ package final class NotificationWorker: @unchecked Sendable {
                 case .stalled, .progressed: last
                 }
             await loop.yield()
+        }
+    }
+
+    /// Lists a shard's own table, and not the other stripes of its range. `nil` after a stop or a failure.
+    private func listEvents(of bucket: TableTarget, after marker: [UInt8]) async -> TablePage? {
+        guard !walk.isStopped else { return nil }
+        let table = bucket.share.map { bucket.table($0.table, in: loop.cluster) } ?? bucket
+        let query = ListTable(table: table.address(0), limit: Self.pageSize, marker: marker, prefix: WaitingEvent.names)
+        do {
+            return try await loop.replicas.page(table, query.within(bucket.shareRange))
+        } catch {
+            // The tables that replace a fenced one get its events.
+            if error.failure != .fenced { walk.note(error, bucket) }
+            return nil
         }
     }
 
