@@ -62,7 +62,7 @@ package struct PartialSettling: Sendable {
         let policies = [nil, nil] + map.policies
         return zip(rings, policies).map { pair, policy in
             let (ring, former) = pair
-            // Fragments and eventually consistent writes can be on any handoff, which the previous ring leads to.
+            // Any device accepts fragments and eventually consistent writes, also from a proxy with older rings.
             guard policy?.erasure == nil, policy?.isEventual != true, ring.replicaCount >= Self.minReplicas,
                 ring.partPower == former.partPower
             else { return [] }

@@ -101,6 +101,9 @@ struct PartialSettlingTests {
         #expect(PartialSettling(map, statuses: Self.statuses(of: map, without: nil)) == nil)
         #expect(Self.partial(try Self.draining(formats: .release1)) == nil)
         #expect(Self.partial(try Self.draining(isEventual: true))?.partitions[2] == [])
+        var coded = map
+        coded.policies = [MapPolicy(name: "first", isDefault: true, erasure: ErasureScheme(data: 2, parity: 1))]
+        #expect(Self.partial(coded)?.partitions[2] == [])
 
         var statuses = Self.statuses(of: map, without: Self.absent)
         statuses["n5"]?.ringsVersion = 1
