@@ -22,6 +22,8 @@ final class Network {
     /// Counts the requests between nodes for a table's state or rows.
     fileprivate(set) var stateReads: [TableAddress: Int] = [:]
     fileprivate(set) var listings: [TableAddress: Int] = [:]
+    /// The same for objects.
+    fileprivate(set) var objectReads = 0
     private var links: [Way: Link] = [:]
     /// Decides the distances between the nodes.
     private let geography: UInt64
@@ -301,6 +303,7 @@ final class Peer: StorageNode, @unchecked Sendable {
         }
         if case .readTable(let table) = request { network.stateReads[table, default: 0] += 1 }
         if case .listTable(let list) = request { network.listings[list.table, default: 0] += 1 }
+        if case .readObject = request { network.objectReads += 1 }
         call.begin(request, on: link)
         return call
     }

@@ -1,3 +1,8 @@
+import Daemon
+import NIOCore
+import Ring
+import Storage
+import StorageWire
 import Testing
 
 @testable import Proxy
@@ -11,9 +16,9 @@ struct SiteBacklogTests {
         let far: BucketCluster
         private let link: SimulatedSites
 
-        init(seed: UInt64) throws {
+        init(seed: UInt64, shards: ShardLimits? = nil) throws {
             world = World(seed: seed)
-            home = try BucketCluster(world, Timeline(world, nil), [.singleProxy])
+            home = try BucketCluster(world, Timeline(world, nil), [.singleProxy], scale: shards.map { (3, $0) })
             link = try SimulatedSites(world, home, [])
             far = link.far
             Remains.keep(self)
@@ -109,6 +114,52 @@ struct SiteBacklogTests {
         #expect(try sites.backlog() == 0)
         #expect(replicated.home - direct.home <= 12 + 6)
         #expect(replicated.far <= 12 + 4)
+    }
+
+    /// A read of the version with its bytes asks one other node, and the check for its deletion both.
+    @Test func aSmallVersionIsReadOnce() throws {
+        let sites = try Sites(seed: 7)
+        defer { sites.end() }
+        func reads(in bucket: String) throws -> Int {
+            let before = sites.home.network.objectReads
+            try sites.upload(Self.keys, to: bucket)
+            sites.rest(seconds: 8)
+            return sites.home.network.objectReads - before
+        }
+        try sites.home.insist(on: BucketCall(.createBucket, in: BucketCall.otherBucket))
+        try sites.home.insist(on: BucketCall(.versioning(isOn: true), in: BucketCall.otherBucket))
+        let extra = try reads(in: BucketCall.modelledBucket) - reads(in: BucketCall.otherBucket)
+        #expect(extra < Self.keys.count * 7 / 2, "\(extra) reads")
+        #expect(try sites.replicas() == Set(Self.keys))
+    }
+
+    /// The sharder is paused, so the bucket's totals do not show the change either.
+    @Test func aChangeInAnyStripeOfAnIdleBucketIsSentInTheNextPass() throws {
+        var limits = ShardLimits(maxRows: 1_000, idleTime: .hours(1), interval: .milliseconds(500))
+        limits.stripeEveryWrite(over: 3)
+        let sites = try Sites(seed: 8, shards: limits)
+        defer { sites.end() }
+        sites.home.mayShard = true
+        func layout() throws -> ShardLayout {
+            try sites.home.nodes.layout(
+                account: Array(BucketOwner.account.utf8), container: Array(BucketCall.modelledBucket.utf8),
+                by: sites.home.nodes[0].rings.hasher)
+        }
+        try sites.home.retry {
+            try sites.upload(["first"])
+            return try layout().tables.count == 3 ? nil : "the bucket has no stripes"
+        }
+        sites.rest(seconds: 5)
+        for control in sites.home.serving.flatMap(\.services.controls) where control.name == "sharder" {
+            control.pause()
+        }
+        try sites.awaitBacklog(of: 0)
+        sites.rest(seconds: 75)
+        let striped = try layout()
+        let key = try #require(Self.keys.first { striped.table(of: Array($0.utf8)) != striped.segments[0].table })
+        try sites.upload([key])
+        sites.rest(seconds: 6)
+        #expect(try sites.replicas() == ["first", key])
     }
 
     /// On its own, a key would take four listings, each from the two other nodes.

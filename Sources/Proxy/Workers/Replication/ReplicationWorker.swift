@@ -35,11 +35,12 @@ package final class ReplicationWorker: @unchecked Sendable {
     private var lanes: [String: ReplicationLane] = [:]
     private let figures = Mutex<[String: Figures]>([:])
     private var budgets: [String: RemoteBudget] = [:]
+    /// The sharded buckets of which a shard is due again in the next pass.
+    private var watched: Set<PathHash> = []
 
     /// A new configuration, or a change of an idle bucket, is noticed within this time.
     private static let maxInterval = TimeAmount.seconds(5)
-    /// A shard's backlog is on other devices. A change that misses its own table is noticed by the totals in the
-    /// bucket's head, or after this time if the sharder does not update them.
+    /// After this time a shard is visited in any case: the one that watched its bucket may have gone to another node.
     private static let shardRestSeconds: Int64 = 60
 
     /// - Parameters:
@@ -70,10 +71,17 @@ package final class ReplicationWorker: @unchecked Sendable {
                 guard await open(facts, table: bucket.share?.table, keys: keys) else {
                     return walk.wakeShards(of: bucket)
                 }
-                let now = Timestamp(ticks: timestamps.wallTicks()).seconds
-                walk.rest(bucket, until: bucket.share == nil ? .max : now + Self.shardRestSeconds)
+                walk.rest(bucket, until: endOfRest(of: bucket))
             }
         }
+    }
+
+    /// A change of a shard's keys may reach only other stripes or shards. So each pass visits one shard of a bucket,
+    /// whose lanes read the backlog for all of them.
+    private func endOfRest(of bucket: TableTarget) -> Int64 {
+        guard bucket.share != nil else { return .max }
+        if watched.insert(bucket.hash).inserted { return 0 }
+        return Timestamp(ticks: timestamps.wallTicks()).seconds + Self.shardRestSeconds
     }
 
     package func stop() {
@@ -98,6 +106,7 @@ package final class ReplicationWorker: @unchecked Sendable {
     private func beginPass() -> Bool {
         for lane in lanes.values { lane.beginPass(wasSought: walk.wasSought) }
         dropStoppedLanes()
+        watched = []
         let remotes = remotes
         if remotes != knownRemotes { walk.wakeAll() }
         knownRemotes = remotes

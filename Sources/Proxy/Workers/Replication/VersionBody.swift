@@ -12,9 +12,15 @@ struct VersionBody {
     private let segments: [Segment]
     private let locator: ObjectLocator
     private let denials: SegmentDenials
+    private let knownBytes: ByteBuffer?
 
-    /// - Parameter place: where `object` is stored.
-    init(_ link: ReplicationLink, _ object: ObjectHead, at place: ObjectTarget) async throws(ReplicationFailure) {
+    /// - Parameters:
+    ///   - place: where `object` is stored.
+    ///   - bytes: all of them, if they were read with `object`.
+    init(_ link: ReplicationLink, _ object: ObjectHead, at place: ObjectTarget, bytes: ByteBuffer? = nil)
+        async throws(ReplicationFailure)
+    {
+        knownBytes = bytes
         self.link = link
         self.object = object
         self.place = place
@@ -69,6 +75,7 @@ struct VersionBody {
 
     /// For a short part.
     func bytes(of part: PartLayout.Part) async throws(ReplicationFailure) -> [UInt8] {
+        if let knownBytes, knownBytes.readableBytes == part.range.count { return Array(knownBytes.readableBytesView) }
         var bytes: [UInt8] = []
         if !part.range.isEmpty { try await read(part) { bytes += $0.readableBytesView } }
         return bytes

@@ -7,6 +7,8 @@ struct PeerHistory {
     /// The receipts of versions that have been deleted here.
     private(set) var orphans: [VersionID: Receipt] = [:]
     private(set) var pointer = KeyPointer.nothing
+    /// The versions that are likely to be sent in one buffer.
+    private(set) var unsentShortVersions: Set<VersionID> = []
     private var pointerTicks: UInt64 = 0
 
     /// - Parameter nullID: see `KeyHistory.init`.
@@ -27,6 +29,7 @@ struct PeerHistory {
     }
 
     private mutating func add(_ id: VersionID, _ row: TableRow, isUnderKey: Bool) {
+        if !isUnderKey, orphans[id] == nil, row.bytes <= RemoteBudget.maxBufferedBody { unsentShortVersions.insert(id) }
         versions.append(
             KeyHistory.Version(
                 id: id, isMarker: row.isDeleteMarker, isUnderKey: isUnderKey, changed: row.timestamp.ticks,

@@ -24,6 +24,21 @@ struct PeerKey {
         do { return try await versions.find(id).version } catch { throw ReplicationFailure(error) }
     }
 
+    /// The same, with the version's bytes in its reply if its record has them in the clear. That saves a second read.
+    func findWithBytes(_ id: VersionID) async throws(ReplicationFailure) -> StoredVersion? {
+        let place = plan.key.version(id)
+        // A damaged body must fail its own transfer, and not the whole key.
+        guard !id.isNull,
+            let read = try? await link.loop.records.read(place, .body, newest: false, showsPending: false, nil)
+        else { return try await find(id) }
+        defer { read.end() }
+        guard let record = RecordLookup(read.reply, at: place, now: link.loop.timestamps).record else { return nil }
+        var reply = record.reply
+        let isClear = record.head.isPlain && !read.needsOpening && record.head.item(S3Item.encryption) == nil
+        if !isClear || reply.bodyLength != record.head.size { reply.body = nil }
+        return StoredVersion(id: id, record: ObjectRecord(reply, record.head, at: place))
+    }
+
     func state() async throws(ReplicationFailure) -> KeyState {
         do { return try await versions.state() } catch { throw ReplicationFailure(error) }
     }

@@ -100,7 +100,8 @@ final class PeerReplication {
 
     private func checkPointer() async throws(ReplicationFailure) {
         guard let last = history.versions.last else { return }
-        newest = try await peer.find(last.id)
+        let isShort = history.unsentShortVersions.contains(last.id)
+        newest = isShort ? try await peer.findWithBytes(last.id) : try await peer.find(last.id)
         if history.pointsToNewest, newest?.head.recordedPointer == nil { return }
         let state = try await peer.state()
         let hasChanged: Bool

@@ -66,7 +66,8 @@ final class PeerTransfer {
 
     private func send() async throws(ReplicationFailure) -> Receipt {
         let body: VersionBody
-        do { body = try await VersionBody(peer.link, version.head, at: version.place) } catch {
+        do { body = try await VersionBody(peer.link, version.head, at: version.place, bytes: version.reply.body) } catch
+        {
             return try giveUp(after: error)
         }
         // An upload has the metadata that it began with, and the bytes of a dynamic object can change.
