@@ -99,6 +99,10 @@ let package = Package(
         .target(
             name: "CCertificates", path: "Sources/CSystem/CCertificates",
             linkerSettings: [.linkedLibrary("ssl"), .linkedLibrary("crypto")]),
+        // Of msgpack-c it needs only the headers.
+        .target(
+            name: "CMinIOStorage", path: "Sources/CSystem/CMinIOStorage",
+            linkerSettings: [.linkedLibrary("highwayhash"), .linkedLibrary("xxhash")]),
         // Optimized in debug builds too: every upload goes through it.
         .target(
             name: "CDigest", path: "Sources/CSystem/CDigest",
@@ -137,6 +141,9 @@ let package = Package(
         target("S3Protocol", "S3Protocol", ["Access", "JSON", "CCrypto", "CDigest", "CISAL", "XML", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
+        target(
+            "MinIOStorage", "MinIOStorage",
+            ["CMinIOStorage", "Cryptography", "Daemon", "Encoding", "ErasureCoding", "JSON", nioCore]),
         target("SQL", "Base/SQL", ["JSON", "Daemon", "CSQLite", "CPostgreSQL"]),
         target("Monitoring", "Base/Monitoring", ["Daemon", "Faults", "JSON", "SQL", logging]),
         target("RemoteCalls", "Base/RemoteCalls", ["Cryptography", "Daemon", "Faults", "JSON", "Monitoring", "SQL"]),
@@ -319,7 +326,7 @@ let package = Package(
             "ObjectClient", "Operator/ObjectClient",
             [
                 "LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol",
-                "CKernel", "TextFiles", "Zlib", nioCore,
+                "CKernel", "TextFiles", "Zlib", "MinIOStorage", nioCore,
             ]),
         target(
             "Login", "Operator/Login",
@@ -604,7 +611,7 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
 if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
     let optimized = [
         "JSON", "Encoding", "Addressing", "Tar", "HTTPServer", "NBD", "DiskImages", "S3Protocol", "Proxy",
-        "NetworkAgent",
+        "NetworkAgent", "MinIOStorage",
     ]
     let fuzzed = optimized + ["Access", "Ring", "HTTPClient", "StorageWire", "DeviceLog", "ClusterMap", "VirtualDisk"]
     // Of two large modules only the parsers are compiled.

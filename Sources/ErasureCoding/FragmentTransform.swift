@@ -12,12 +12,25 @@ package struct FragmentTransform: Sendable {
 
     /// Returns `nil` unless `sources` are `scheme.data` different fragments and `targets` are fragments too.
     package init?(_ scheme: ErasureScheme, from sources: [Int], to targets: [Int]) {
-        let k = scheme.data
-        guard sources.count == k, !targets.isEmpty, (sources + targets).allSatisfy((0..<scheme.fragments).contains)
-        else { return nil }
         // Every square part of a Cauchy matrix can be inverted. That is not true of ISA-L's Vandermonde matrix.
-        var generator = [UInt8](repeating: 0, count: scheme.fragments * k)
-        gf_gen_cauchy1_matrix(&generator, Int32(scheme.fragments), Int32(k))
+        var generator = [UInt8](repeating: 0, count: scheme.fragments * scheme.data)
+        gf_gen_cauchy1_matrix(&generator, Int32(scheme.fragments), Int32(scheme.data))
+        self.init(generator: generator, data: scheme.data, from: sources, to: targets)
+    }
+
+    /// The same for MinIO's code, in which fragment `i` is the value of a polynomial at `i`.
+    package init?(polynomialOf data: Int, fragments: Int, from sources: [Int], to targets: [Int]) {
+        guard 1...256 ~= fragments, data > 0 else { return nil }
+        let generator = (0..<fragments).flatMap { point in
+            sequence(first: UInt8(1)) { gf_mul($0, UInt8(point)) }.prefix(data)
+        }
+        self.init(generator: generator, data: data, from: sources, to: targets)
+    }
+
+    /// - Parameter generator: a row of `k` coefficients for each fragment.
+    private init?(generator: [UInt8], data k: Int, from sources: [Int], to targets: [Int]) {
+        guard sources.count == k, !targets.isEmpty, (sources + targets).allSatisfy((0..<generator.count / k).contains)
+        else { return nil }
         var known = sources.flatMap { generator[$0 * k..<($0 + 1) * k] }
         var inverse = [UInt8](repeating: 0, count: k * k)
         guard gf_invert_matrix(&known, &inverse, Int32(k)) == 0 else { return nil }

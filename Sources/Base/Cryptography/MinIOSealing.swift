@@ -35,11 +35,50 @@ public enum MinIOSealing {
         let stream = try FragmentCipher(
             suite, password: Array(password.utf8), salt: Array(sealed[..<saltLength]),
             nonce: Array(sealed[(saltLength + 1)..<headerLength]))
+        return try open(sealed[headerLength...], with: stream)
+    }
+
+    /// Opens the fragments of a stream whose key is known.
+    package static func open(stream: ArraySlice<UInt8>, key: [UInt8], nonce: [UInt8], isChaCha: Bool) throws -> [UInt8]
+    {
+        guard key.count == FragmentCipher.keyLength, nonce.count == nonceLength, !stream.isEmpty else {
+            throw CryptographyError.openingFailed
+        }
+        return try open(stream, with: FragmentCipher(key: key, nonce: nonce, isChaCha: isChaCha))
+    }
+
+    /// Opens a data key that MinIO's built-in KMS has encrypted, with a key derived from `masterKey` and `salt`.
+    package static func open(
+        dataKey: [UInt8], masterKey: [UInt8], salt: [UInt8], nonce: [UInt8], context: [UInt8], isChaCha: Bool
+    ) throws -> [UInt8] {
+        guard masterKey.count == FragmentCipher.keyLength, salt.count == 16, nonce.count == 12 else {
+            throw CryptographyError.openingFailed
+        }
+        let key = try isChaCha ? hChaCha20(masterKey, salt) : KeyedDigest.sha256.code(of: salt, key: masterKey)
+        return try FragmentCipher.decrypt(dataKey, key: key, nonce: nonce, associated: context, isChaCha: isChaCha)
+    }
+
+    /// HChaCha20, which libcrypto lacks: the outer rows of a ChaCha20 block, without the addition of its input.
+    private static func hChaCha20(_ key: [UInt8], _ input: [UInt8]) throws(CryptographyError) -> [UInt8] {
+        guard let context = EVP_CIPHER_CTX_new() else { throw .openingFailed }
+        defer { EVP_CIPHER_CTX_free(context) }
+        let zeros = [UInt8](repeating: 0, count: 64)
+        var block = zeros
+        var length: Int32 = 0
+        guard EVP_EncryptInit_ex2(context, EVP_chacha20(), key, input, nil) == 1,
+            EVP_EncryptUpdate(context, &block, &length, zeros, 64) == 1
+        else { throw .openingFailed }
+        func words(_ bytes: [UInt8]) -> [UInt32] { bytes.withUnsafeBytes { Array($0.bindMemory(to: UInt32.self)) } }
+        let rows = words(Array(block[..<16] + block[48...]))
+        return zip(rows, words(Array("expand 32-byte k".utf8) + input)).map(&-).withUnsafeBytes { Array($0) }
+    }
+
+    private static func open(_ sealed: ArraySlice<UInt8>, with stream: FragmentCipher) throws -> [UInt8] {
         let step = fragmentLength + FragmentCipher.tagLength
         var plain: [UInt8] = []
-        for (index, start) in stride(from: headerLength, to: sealed.count, by: step).enumerated() {
-            let end = min(start + step, sealed.count)
-            plain += try stream.open(Array(sealed[start..<end]), number: index + 1, isLast: end == sealed.count)
+        for (index, start) in stride(from: sealed.startIndex, to: sealed.endIndex, by: step).enumerated() {
+            let end = min(start + step, sealed.endIndex)
+            plain += try stream.open(Array(sealed[start..<end]), number: index + 1, isLast: end == sealed.endIndex)
         }
         return plain
     }
@@ -49,7 +88,7 @@ public enum MinIOSealing {
 /// is the last, so fragments cannot be reordered or dropped.
 private struct FragmentCipher {
     static let tagLength = 16
-    private static let keyLength = 32
+    static let keyLength = 32
 
     private let isChaCha: Bool
     private let key: [UInt8]
@@ -58,8 +97,13 @@ private struct FragmentCipher {
     private var streamTag: [UInt8] = []
 
     init(_ suite: MinIOSealing.Suite, password: [UInt8], salt: [UInt8], nonce: [UInt8]) throws(CryptographyError) {
-        isChaCha = suite == .argon2idChaCha20Poly1305
-        key = try Self.derive(suite, password: password, salt: salt)
+        let key = try Self.derive(suite, password: password, salt: salt)
+        try self.init(key: key, nonce: nonce, isChaCha: suite == .argon2idChaCha20Poly1305)
+    }
+
+    init(key: [UInt8], nonce: [UInt8], isChaCha: Bool) throws(CryptographyError) {
+        self.isChaCha = isChaCha
+        self.key = key
         self.nonce = nonce
         streamTag = try encrypt([], number: 0, associated: [])
     }
@@ -90,14 +134,21 @@ private struct FragmentCipher {
     }
 
     func open(_ sealed: [UInt8], number: Int, isLast: Bool) throws(CryptographyError) -> [UInt8] {
+        try Self.decrypt(
+            sealed, key: key, nonce: fullNonce(number), associated: associatedData(isLast: isLast), isChaCha: isChaCha)
+    }
+
+    static func decrypt(_ sealed: [UInt8], key: [UInt8], nonce: [UInt8], associated: [UInt8], isChaCha: Bool)
+        throws(CryptographyError) -> [UInt8]
+    {
         guard sealed.count >= Self.tagLength, let context = EVP_CIPHER_CTX_new() else { throw .openingFailed }
         defer { EVP_CIPHER_CTX_free(context) }
-        let (message, associated) = (Array(sealed.dropLast(Self.tagLength)), associatedData(isLast: isLast))
+        let message = Array(sealed.dropLast(Self.tagLength))
         var tag = Array(sealed.suffix(Self.tagLength))
         var output = [UInt8](repeating: 0, count: message.count)
         var rest = [UInt8](repeating: 0, count: Self.tagLength)
         var length: Int32 = 0
-        guard EVP_DecryptInit_ex2(context, cipher, key, fullNonce(number), nil) == 1,
+        guard EVP_DecryptInit_ex2(context, cipher(isChaCha), key, nonce, nil) == 1,
             EVP_DecryptUpdate(context, nil, &length, associated, Int32(associated.count)) == 1,
             message.isEmpty || EVP_DecryptUpdate(context, &output, &length, message, Int32(message.count)) == 1,
             EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, Int32(Self.tagLength), &tag) == 1,
@@ -112,7 +163,7 @@ private struct FragmentCipher {
         var output = [UInt8](repeating: 0, count: plain.count)
         var tag = [UInt8](repeating: 0, count: Self.tagLength)
         var length: Int32 = 0
-        guard EVP_EncryptInit_ex2(context, cipher, key, fullNonce(number), nil) == 1,
+        guard EVP_EncryptInit_ex2(context, Self.cipher(isChaCha), key, fullNonce(number), nil) == 1,
             associated.isEmpty || EVP_EncryptUpdate(context, nil, &length, associated, Int32(associated.count)) == 1,
             plain.isEmpty || EVP_EncryptUpdate(context, &output, &length, plain, Int32(plain.count)) == 1,
             EVP_EncryptFinal_ex(context, &tag, &length) == 1,
@@ -121,7 +172,9 @@ private struct FragmentCipher {
         return output + tag
     }
 
-    private var cipher: OpaquePointer? { isChaCha ? EVP_chacha20_poly1305() : EVP_aes_256_gcm() }
+    private static func cipher(_ isChaCha: Bool) -> OpaquePointer? {
+        isChaCha ? EVP_chacha20_poly1305() : EVP_aes_256_gcm()
+    }
 
     private func associatedData(isLast: Bool) -> [UInt8] { [isLast ? 0x80 : 0] + streamTag }
 
