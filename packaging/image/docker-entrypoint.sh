@@ -1,5 +1,5 @@
 #!/bin/sh
-# The image's entry point: MinIO's command line goes to `minio`, and every other to `ringfort`.
+# The image's entry point: the command lines of MinIO's images go to `minio` or `mc`, and every other to `ringfort`.
 # It has the name of MinIO's, which start scripts call.
 
 is_minio() {
@@ -20,6 +20,27 @@ is_minio() {
     esac
 }
 
-if [ "${1-}" = minio ]; then exec "$@"; fi
+# The image of MinIO's client takes what follows `mc`. Ringfort has some of those words too, but no use for an alias.
+is_mc() {
+    case ${1-} in
+    admin | alias | anonymous | config | encrypt | event | ilm | mb | mirror | ping | pipe | rb | retention | tag) ;;
+    cat | cp | ls | mv | policy | ready | rm | stat | version | -*) has_alias "$@" ;;
+    *) return 1 ;;
+    esac
+}
+
+has_alias() {
+    for word; do
+        case $word in s3://*) return 1 ;; esac
+    done
+    for word; do
+        mc alias list -- "${word%%/*}" >/dev/null 2>&1 && return
+    done
+    return 1
+}
+
+# Bitnami's images run any program.
+case ${1-} in minio | mc | sh | bash | /*) exec "$@" ;; esac
 if is_minio "$@"; then exec minio "$@"; fi
+if is_mc "$@"; then exec mc "$@"; fi
 exec ringfort "$@"

@@ -3,7 +3,7 @@ import ClusterCommands
 import ObjectCommands
 
 /// The commands for objects and buckets, in the order of `ringfort --help`.
-var objectCommands: [any ParsableCommand.Type] { endpointCommands + [BucketGroup.self] }
+var objectCommands: [any ParsableCommand.Type] { endpointCommands + [BucketGroup.self, MCCommand.self] }
 
 /// `ringfort bucket`. Its `transfer` and `repair` run on a node, and the others work on any endpoint.
 struct BucketGroup: ParsableCommand {

@@ -87,7 +87,7 @@ package struct Ringfort: ParsableCommand {
         var isServing = false
         ProcessEnvironment.hideValues(of: secretOptions)
         do {
-            var command = try parseWithEnvironment()
+            var command: any ParsableCommand = try MCCommand(commandLine: CommandLine.arguments) ?? parseWithEnvironment()
             isServing = command is any ServingCommand
             // Before any thread is started: threads inherit the mask. Other commands end with Ctrl-C, as everybody expects.
             if isServing {

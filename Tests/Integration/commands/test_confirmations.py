@@ -9,6 +9,8 @@ from harness.object_commands import CommandTestCase
 
 # The last words of the commands that only read.
 READERS = {"list", "show", "status", "verify", "check", "help"}
+# It has the command line of MinIO's client, which confirms with --force.
+FOREIGN = {"mc"}
 # All other commands without --yes, by group. They destroy nothing, or only a setting that can be entered again, or only
 # the file or object that they are told to overwrite.
 REVERSIBLE = {
@@ -60,7 +62,7 @@ class CommandListTests(unittest.TestCase):
             name
             for name, command in tree().items()
             if not command.get("subcommands")
-            and name.split()[-1] not in READERS
+            and name.split()[-1] not in READERS | FOREIGN
             and not {"--yes", "-y"} <= options_of(command)
         }
         listed = {f"{group} {name}".strip() for group, names in REVERSIBLE.items() for name in names.split()}

@@ -68,10 +68,18 @@ struct MinIOAdmin: Sendable {
 
     /// `nil` if there is no such thing.
     func read(_ route: String, _ query: [String: String] = [:], isSealed: Bool = false) throws -> JSONValue? {
-        let body: [UInt8]
-        do { body = try send("GET", route, query) } catch let failure as Failure where failure.status == 404 {
+        do { return try document(route, query, isSealed: isSealed) } catch let failure as Failure
+            where failure.status == 404
+        {
             return nil
         }
+    }
+
+    func document(_ route: String, _ query: [String: String] = [:], isSealed: Bool = false) throws -> JSONValue {
+        try parse(send("GET", route, query), of: route, isSealed: isSealed)
+    }
+
+    func parse(_ body: [UInt8], of route: String, isSealed: Bool) throws -> JSONValue {
         let text = isSealed ? try MinIOSealing.open(body, password: password) : body
         guard let document = try? JSONValue(parsing: text) else {
             throw CommandError("the response to \(route) is not JSON")
