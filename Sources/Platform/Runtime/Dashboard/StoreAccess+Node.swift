@@ -2,14 +2,19 @@ import Access
 import Daemon
 import Dashboard
 import HTTPServer
+import JSON
 import NIOCore
 import PlatformKit
 
 extension StoreAccess {
     /// The users and accounts of this node's store. `caller` tells who has a token of the identity service.
-    init(proxy: ProxyAssembly, grants: AccountGrants, caller: @escaping @Sendable (String) throws -> Caller?) {
+    init(
+        proxy: ProxyAssembly, grants: AccountGrants, administration: StoreAdministration?,
+        caller: @escaping @Sendable (String) throws -> Caller?
+    ) {
         let users = proxy.users
         let clock = proxy.clock.forStore
+        let keySessions = KeySessions(users: users) { UInt64(clamping: clock.ticks) }
         @Sendable func administrator(_ token: String) throws -> Caller {
             guard let caller = try caller(token), caller.isAdmin, caller.program == nil, caller.trust == nil else {
                 throw Fault(403, "Only an administrator who has signed in as themselves can open other accounts.")
@@ -30,11 +35,16 @@ extension StoreAccess {
             port: proxy.listener.address.port,
             user: { token in
                 let now = UInt64(clamping: clock.seconds)
-                guard token.hasPrefix("AUTH_tk"), let name = users.verify(token.utf8, now: now)?.user,
-                    let user = users.users(now: now, { $0[name] })
+                let name = token.hasPrefix("AUTH_tk") ? users.verify(token.utf8, now: now)?.user : nil
+                guard let signer = name.flatMap({ try? users.signer($0, now: now) }) ?? keySessions.resume(token)?.key,
+                    let user = signer.user
                 else { return nil }
-                let keys = AccountKeys(token: Array(token.utf8), accessKey: name, secret: user.key)
-                return (String(decoding: name, as: UTF8.self), String(decoding: user.account, as: UTF8.self), keys)
+                let keys = AccountKeys(
+                    token: name == nil ? nil : Array(token.utf8), accessKey: signer.accessKey, secret: signer.secret)
+                return (
+                    String(decoding: user.qualifiedName, as: UTF8.self), String(decoding: user.account, as: UTF8.self),
+                    keys, signer
+                )
             },
             accounts: { token in
                 _ = try administrator(token)
@@ -65,6 +75,7 @@ extension StoreAccess {
             },
             signOut: { token in
                 do throws(UserStore.Failure) {
+                    try keySessions.end(token)
                     try users.signOut(token: Array(token.utf8), now: UInt64(clamping: clock.ticks))
                 } catch {
                     throw Fault(503, "The store could not end your session. Try again.", detail: "\(error)")
@@ -80,5 +91,10 @@ extension StoreAccess {
                 return (String(decoding: parameter, as: UTF8.self), users.key(ofShareLink: parameter, linkKey: linkKey))
             })
         ownAccount = { token in try owner(token).map { String(decoding: $0.user.account, as: UTF8.self) } }
+        isMinIO = { users.users(now: UInt64(clamping: clock.seconds), \.hasHadMinIORoot) }
+        key = { keySessions.signer(Array($0.utf8)) }
+        beginKeySession = { try keySessions.begin($0) }
+        linkKeys = { try keySessions.linkKeys(of: $0, seconds: $1) }
+        if let administration { status = { try administration.ask(administration.status) } }
     }
 }

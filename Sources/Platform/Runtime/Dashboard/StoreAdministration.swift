@@ -81,7 +81,7 @@ package final class StoreAdministration: ServiceAssembly {
         }
     }
 
-    private func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
+    func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
         let directory = context.directory
         let nodes = try NodeView.all(map, client)
         let findings =

@@ -152,7 +152,9 @@ package final class CloudAssembly: Sendable {
         let dashboard = try parts.start("dashboard") { [grants, service, application] in
             try Dashboard.open(
                 before: application, beside: proxy, identity: identity,
-                store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
+                store: StoreAccess(
+                    proxy: proxy, grants: grants,
+                    administration: assemblies.compactMap { $0 as? StoreAdministration }.first, caller: service.caller),
                 directory: directory, hasOwnAuthority: places.encryption == .own, clientHost: places.clientHost,
                 aliases: places.dashboard.aliases, http: proxy.httpConfiguration, group: group, logger: logger)
         } stop: {

@@ -12,7 +12,7 @@ import S3Protocol
 /// Calls this node's public APIs with the user's token, for one request to the dashboard.
 ///
 /// `/info` and paths below `/v1/` are the Swift API, those that begin with `s3:` the S3 API, and others the cloud's.
-/// See also `IAMCall`.
+/// See also `IAMCall`, `MinIOAdminCall` and `S3Rows`.
 final class APIClient {
     typealias Headers = [(name: String, value: String)]
 
@@ -25,6 +25,7 @@ final class APIClient {
     /// The last response that was not a success.
     private(set) var refusal: HTTPClientResponse?
     private let site: Site
+    private let store: StoreAccess
     private let request: WebRequest
     /// Responses to GETs, until something is changed.
     private var cache: [String: JSONValue] = [:]
@@ -38,13 +39,17 @@ final class APIClient {
     private static let timeout = Duration.seconds(60)
     private static let maxWait = Duration.seconds(10)
 
-    init(site: Site, request: WebRequest) {
+    init(site: Site, store: StoreAccess, request: WebRequest) {
         self.site = site
+        self.store = store
         self.request = request
     }
 
     /// Makes a call from a panel file. `query` is added to its own.
     func perform(_ call: APICall, in scope: Scope, query: String? = nil) throws -> JSONValue {
+        if session?.hasOnlyS3 == true, let other = call.inS3.first {
+            return try perform(other, in: scope, query: query)
+        }
         var path = try call.path.url(in: scope)
         if let query { path += (path.contains("?") ? "&" : "?") + query }
         let headers: Headers = call.headers.compactMap { header in
@@ -57,7 +62,7 @@ final class APIClient {
             let received = try json(call.method, path, body: body, headers: headers)
             response = call.isXML && !received.isEmpty ? try JSONValue(xml: Array(received.plain.utf8)) : received
         } catch let fault as Fault {
-            guard Int(fault.status) == call.ignoredStatus, fault.message.hasPrefix(call.ignoredMessage) else {
+            guard call.ignoredStatuses.contains(Int(fault.status)), fault.message.hasPrefix(call.ignoredMessage) else {
                 throw fault
             }
             return .null
@@ -82,8 +87,7 @@ final class APIClient {
     func json(_ method: String, _ path: String, body: JSONValue? = nil, headers: Headers = []) throws -> JSONValue {
         if method != "GET" { cache = [:] }
         if let known = cache[path] { return known }
-        if let call = IAMCall(path, body: body) {
-            let result = try call.result { try send(form: $0, to: call.service) }
+        if let result = try indirectResult(method, path, body: body) {
             if method == "GET" { cache[path] = result }
             return result
         }
@@ -101,11 +105,44 @@ final class APIClient {
         {
             value = try JSONValue(parsing: response.body, depthLimit: 64)
         } else {
+            // A slow copy has sent its status before it fails.
+            if method == "PUT", path.hasPrefix("s3:"), let message = S3ResponseBody(response.body).errorMessage {
+                throw Fault(503, message)
+            }
             value = .string(String(decoding: response.body, as: UTF8.self))
         }
         if method == "GET" { cache[path] = value }
         if responses.count < Self.maxResponses { responses.append(value) }
         return value
+    }
+
+    /// `nil` for a path that is requested as it is.
+    private func indirectResult(_ method: String, _ path: String, body: JSONValue?) throws -> JSONValue? {
+        if let call = IAMCall(path, body: body) { return try call.result { try send(form: $0, to: call.service) } }
+        if let call = MinIOAdminCall(path) { return try perform(call, method, body: body) }
+        if let rows = try S3Rows(api: self).rows(for: path) { return .array(rows) }
+        guard path == "/store/v1/status", let account = session?.account,
+            account.id.utf8.elementsEqual(MinIORootUser.account)
+        else {
+            return .none
+        }
+        // That route takes no credentials of the store, so the store is asked whether they allow `mc admin info`.
+        try json("GET", "minio:info")
+        // Findings can name weak passwords and open buckets.
+        return .object((try store.status().members ?? []).filter { $0.name != "findings" || !account.hasOnlyS3 })
+    }
+
+    private func perform(_ admin: MinIOAdminCall, _ method: String, body: JSONValue?) throws -> JSONValue {
+        guard session?.account?.hints != nil, let secret = accountKeys?.secret else {
+            throw Fault(403, "This is only for the users of a store that `minio server` runs.")
+        }
+        let bytes = try body.map { try admin.encode($0, secret: secret) }
+        var call = try prepare(method, admin.path, [])
+        // Otherwise it would be about an object in a bucket named `minio`.
+        call.signing?.region = ""
+        call.deadline = .now + Self.timeout
+        let response = try checked { try site.loopback.client.send(call, body: bytes.map { .bytes($0) } ?? .none) }
+        return try admin.decode(response, secret: secret)
     }
 
     /// Throws a `Fault` with the API's message unless the call succeeds.
@@ -232,7 +269,7 @@ final class APIClient {
     private static func message(in body: [UInt8]) -> String? {
         if let json = try? JSONValue(parsing: body) {
             let holders = [json] + (json.members ?? []).flatMap(\.value.elements)
-            let names = ["message", "faultstring", "detail", "description"]
+            let names = ["message", "Message", "faultstring", "detail", "description"]
             return names.flatMap { name in holders.compactMap { $0[name]?.string } }.first
         }
         let text = String(decoding: body.prefix(4096), as: UTF8.self)
@@ -241,7 +278,7 @@ final class APIClient {
 
     private static func message(for status: UInt16) -> String {
         switch status {
-        case 403: "You are not allowed to do this in this project."
+        case 403: "You are not allowed to do this."
         case 404: "It does not exist, or it has been deleted."
         case 409: "It is not empty, or it is in use."
         default: "The request was refused: \(HTTPStatus(rawValue: status).reason)."

@@ -12,6 +12,10 @@ struct Session {
         let origin: String
         /// Whether the user is one of its own, whom the identity service does not know.
         let isOwn: Bool
+        /// Set for its own user in a store of `minio server`.
+        var hints: PolicyHints?
+        /// Whether the user has signed in with an access key, which the Swift API does not take.
+        var hasOnlyS3 = false
     }
 
     let token: String
@@ -20,6 +24,7 @@ struct Session {
     var account: Account?
 
     var isOfStoreUser: Bool { account?.isOwn ?? false }
+    var hasOnlyS3: Bool { account?.hasOnlyS3 ?? false }
     var userID: String { text("user", "id") }
     var userName: String { text("user", "name") }
     var project: String? { details["project"]?["id"]?.string }
@@ -61,6 +66,9 @@ struct Session {
             scope["$s3"] = .string(account.origin)
             scope["$store"] = .string("\(account.origin)/v1/AUTH_\(RequestTarget.encoded(account.id))")
             scope["$store_only"] = true
+            scope["$s3_only"] = .bool(account.hasOnlyS3)
+            scope["$minio"] = .bool(account.hints != nil)
+            scope["$may"] = account.hints?.adminRights ?? .null
         }
         return scope
     }

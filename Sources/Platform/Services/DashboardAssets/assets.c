@@ -112,6 +112,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/store.json", (const unsigned char[]){
 #embed "panels/store.json" suffix(,)
     0}},
+    {"panels/minio.json", (const unsigned char[]){
+#embed "panels/minio.json" suffix(,)
+    0}},
     {"panels/objects.json", (const unsigned char[]){
 #embed "panels/objects.json" suffix(,)
     0}},

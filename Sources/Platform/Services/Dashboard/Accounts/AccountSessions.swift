@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import HTTPClient
 import HTTPServer
@@ -15,14 +16,43 @@ struct AccountSessions {
     private var configuration: DashboardConfiguration { visit.dashboard.configuration }
     private var now: Int64 { WallClock.system.seconds }
 
-    /// `nil` unless the form has the name and the password of a user of the store who is in no project.
+    /// `nil` unless the form has the name and the password of a user of the store who is in no project, or an access key.
     func signIn() throws -> Credentials? {
-        let (form, api) = (visit.request.form, visit.api)
-        let aliased = form["user"].flatMap { configuration.aliases[$0] }
-        guard let name = aliased ?? form["user"], name.utf8.contains(UInt8(ascii: ":")),
-            let password = form["password"],
-            form["domain"] ?? "Default" == "Default", try aliased != nil || !configuration.hasProjects(name)
+        let form = visit.request.form
+        guard let entered = form["user"], let password = form["password"], form["domain"] ?? "Default" == "Default"
         else { return nil }
+        defer { visit.api.accountKeys = nil }
+        var token: String?
+        if let name = configuration.aliases[entered] {
+            token = try swiftToken(of: name, password)
+        } else {
+            if entered.utf8.contains(UInt8(ascii: ":")) {
+                guard try !configuration.hasProjects(entered) else { return nil }
+                token = try swiftToken(of: entered, password)
+            }
+            if token == nil { token = try keySession(of: entered, password) }
+        }
+        guard let token, let user = configuration.store.user(token) else { return nil }
+        return Credentials(
+            user: RequestTarget.encoded(user.name), token: token, began: now,
+            csrfToken: visit.dashboard.cookies.digest(of: token), account: .own(usedAt: now))
+    }
+
+    /// The store checks the secret as it does any signature, with its limit on guesses and its audit log.
+    private func keySession(of name: String, _ secret: String) throws -> String? {
+        guard let key = configuration.store.key(name) else { return nil }
+        let given = Array(secret.utf8)
+        visit.api.accountKeys = AccountKeys(token: nil, accessKey: key.accessKey, secret: given)
+        do { try visit.api.json("POST", "sts:GetCallerIdentity") } catch let fault as Fault where fault.status == 403 {
+            guard fault.message.hasPrefix("Too many wrong passwords") else { return nil }
+            throw Fault(429, fault.message)
+        }
+        // The secret may have changed since the key was looked up.
+        return given == key.secret ? try configuration.store.beginKeySession(key) : nil
+    }
+
+    private func swiftToken(of name: String, _ password: String) throws -> String? {
+        let api = visit.api
         let response: HTTPClientResponse
         do {
             response = try api.send("GET", "/auth/v1.0", headers: [("X-Auth-User", name), ("X-Auth-Key", password)])
@@ -36,21 +66,27 @@ struct AccountSessions {
         do {
             try api.json("HEAD", "/v1/AUTH_" + RequestTarget.encoded(user.account))
         } catch let fault as Fault where fault.status == 403 {
+            if configuration.store.isMinIO() { return nil }
             throw Fault(403, "The dashboard needs the role .admin in the account. Use an S3 client instead.")
         }
-        return Credentials(
-            user: RequestTarget.encoded(user.name), token: token, began: now,
-            csrfToken: visit.dashboard.cookies.digest(of: token), account: .own(usedAt: now))
+        return token
     }
 
     /// The session of a user of the store, unless it has been idle for too long or the user has changed.
     func resume(token: String, usedAt: Int64) -> Session? {
         guard now - usedAt < Self.maxIdleSeconds, let user = configuration.store.user(token) else { return nil }
         visit.api.accountKeys = user.keys
+        var account = Session.Account(id: user.account, name: user.account, origin: storeOrigin, isOwn: true)
+        account.hasOnlyS3 = user.keys.token == nil
+        if configuration.store.isMinIO() { account.hints = PolicyHints(signer: user.signer, request: visit.request) }
+        let login =
+            account.hasOnlyS3
+            ? String(decoding: EscapedName.decode(user.signer.accessKey), as: UTF8.self)
+            : configuration.aliases.first { $0.value == user.name }?.key
         let details: JSONValue = [
-            "user": ["name": .string(user.name)], "expires_at": .string(Moment.text(usedAt + Self.maxIdleSeconds)),
+            "user": ["name": .string(user.name), "login": JSONValue(login)],
+            "expires_at": .string(Moment.text(usedAt + Self.maxIdleSeconds)),
         ]
-        let account = Session.Account(id: user.account, name: user.account, origin: storeOrigin, isOwn: true)
         return Session(token: token, details: details, account: account)
     }
 

@@ -54,7 +54,8 @@ struct AllBuckets {
     }
 
     private func buckets(of account: Account, after marker: String) throws -> [JSONValue] {
-        let api = APIClient(site: page.visit.site, request: page.request)
+        let api = APIClient(
+            site: page.visit.site, store: page.visit.dashboard.configuration.store, request: page.request)
         api.accountKeys = try store.grant(page.session.token, account.id)
         let query = "format=json&limit=\(Self.listingSize)&marker=\(RequestTarget.encoded(marker))"
         // The grant ends with its client.

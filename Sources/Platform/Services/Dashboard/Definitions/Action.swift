@@ -112,7 +112,7 @@ struct Action: Sendable {
                 call: try APICall(.string(parts[0])), used: try Template(parts[1]), limit: try Template(parts[2]))
         }
         guard (rule != nil) == (handler == .saveRule) else { throw DefinitionError("save-rule and rule go together") }
-        guard link != nil || handler != nil || upload != nil || !calls.isEmpty else {
+        guard link != nil || handler != nil || upload != nil || destination != nil || !calls.isEmpty else {
             throw DefinitionError("the action does nothing")
         }
     }

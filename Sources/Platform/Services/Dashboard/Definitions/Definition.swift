@@ -107,14 +107,16 @@ struct APICall: Sendable {
     var condition: Condition?
     /// The variable that gets the response.
     var variable = "$result"
-    /// A status that means an empty response, and not a failure.
-    var ignoredStatus: Int?
-    /// Narrows `ignoredStatus` to the responses whose message begins with this.
+    /// Statuses that mean an empty response, and not a failure.
+    var ignoredStatuses: [Int] = []
+    /// Narrows `ignoredStatuses` to the responses whose message begins with this.
     var ignoredMessage = ""
     /// For a call that checks that something does not exist: the error if it succeeds.
     var conflict: String?
     /// Made if a later call of the same action fails.
     var undo: [APICall] = []
+    /// Made in its place by a session that has only the S3 API.
+    var inS3: [APICall] = []
     /// The call is made for each element of this list, which is `$each`.
     var each: Template?
     /// Whether the call is repeated for a while until its response is not empty.
@@ -131,10 +133,11 @@ struct APICall: Sendable {
                 call.headers = try definition.labeled("headers")
                 call.condition = try definition.condition("when")
                 call.variable = definition.string("as") ?? call.variable
-                call.ignoredStatus = definition["ignore"]?.integer
+                call.ignoredStatuses = (definition["ignore"]?.elements ?? []).compactMap(\.integer)
                 call.ignoredMessage = definition.string("ignore_if") ?? ""
                 call.conflict = definition.string("conflict")
                 call.undo = try definition.call("undo").map { [$0] } ?? []
+                call.inS3 = try definition.call("s3").map { [$0] } ?? []
                 call.each = try definition.template("each")
                 call.isAwaited = definition.flag("await")
                 call.isXML = definition.flag("xml")

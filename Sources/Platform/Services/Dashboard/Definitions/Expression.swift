@@ -21,7 +21,7 @@ struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
         case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer, segment
-        case last, upper, digest, unnamed, arn, commas, decoded, after, familiar, addresses
+        case last, upper, digest, unnamed, arn, commas, decoded, after, familiar, addresses, joined, tags
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, unit, prose, path, message, linkby
     }
@@ -91,6 +91,7 @@ struct Expression: Sendable {
         case .number: return JSONValue(value.quantity.map(Format.number))
         case .duration: return JSONValue(value.quantity.map(Format.duration))
         case .pairs: return .array((value.members ?? []).map { .string("\($0.name)=\($0.value.plain)") })
+        case .tags: return .array(value.elements.map { .string("\($0.at(["Key"]).plain)=\($0.at(["Value"]).plain)") })
         case .wrap: return .array(value.elements.map { .object([JSONMember(argument, $0)]) })
         case .base64:
             return value.isEmpty ? .null : .string(String(decoding: ByteText.base64(value.plain.utf8), as: UTF8.self))
@@ -102,8 +103,13 @@ struct Expression: Sendable {
         case .sentence: return value.isEmpty ? .null : .string(Format.sentence(value.plain))
         case .parse: return (try? JSONValue(parsing: Array(value.plain.utf8), depthLimit: 32)) ?? JSONValue.null
         case .map:
-            let pair = argument.split(separator: ",").first { $0.hasPrefix(value.plain + "=") || $0.hasPrefix("*=") }
-            return pair.map { JSONValue.string(String($0.drop { $0 != "=" }.dropFirst())) } ?? value
+            for pair in argument.split(separator: ",") {
+                for start in [value.plain + "=", "*="] where pair.hasPrefix(start) {
+                    return .string(String(pair.dropFirst(start.count)))
+                }
+            }
+            return value
+        case .joined: return .string(value.elements.map(\.plain).joined(separator: ","))
         case .rows: return rows(of: value.plain, names: argument.split(separator: ",").map(String.init))
         case .lines:
             let names = argument.split(separator: ",").map(String.init)

@@ -62,6 +62,9 @@ enum Format {
 
     static func indented(_ json: JSONValue, by indent: String = "") -> String {
         let inner = indent + "  "
+        if let elements = json.array, elements.contains(where: { $0.members != nil }) {
+            return "[\n\(elements.map { inner + indented($0, by: inner) }.joined(separator: ",\n"))\n\(indent)]"
+        }
         guard case .object(let members) = json, !members.isEmpty else { return json.text }
         let lines = members.map { "\(inner)\(JSONValue.string($0.name).text): \(indented($0.value, by: inner))" }
         return "{\n\(lines.joined(separator: ",\n"))\n\(indent)}"

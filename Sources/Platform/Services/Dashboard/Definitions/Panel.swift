@@ -80,6 +80,8 @@ struct Panel: Sendable {
     let service: String?
     let condition: Condition
     let list, show: APICall?
+    /// Without `show`: a shorter list than `list` that has the resource `$id`.
+    let find: APICall?
     /// In place of `list`: the panels whose running and failed rows it gathers.
     let tasks: [TaskSource]
     /// The panel that lists the resources of all projects, if this one cannot.
@@ -133,6 +135,7 @@ struct Panel: Sendable {
         tasks = try definition.list("tasks", TaskSource.init)
         panelForAll = definition.string("all")
         show = try definition.call("show")
+        find = try definition.call("find")
         load = try definition.call("load")
         filters = try definition.list("filters", Field.init)
         summary = try definition.list("summary") { try Section($0, service: nil) }
@@ -216,7 +219,7 @@ struct Section: Sendable {
 
     let title: Template?
     let tab: String?
-    /// Whether a table is left out while it has no rows.
+    /// Whether a table or facts are left out while there are none.
     let isOptional: Bool
     /// Whether it is folded away at the end of the page, with the other quotas.
     let isQuota: Bool

@@ -11,7 +11,7 @@ struct ObjectTransfers {
 
     private var request: WebRequest { page.request }
     private var s3Path: String { "s3:" + ObjectBrowser.encoded(bucket, key) }
-    private var swiftPath: String { get throws { try ObjectBrowser(page: page).path(bucket, key) } }
+    private var path: String { get throws { try ObjectBrowser(page: page).path(bucket, key) } }
 
     init(page: Page) throws {
         self.page = page
@@ -19,13 +19,24 @@ struct ObjectTransfers {
         guard !bucket.isEmpty, !key.isEmpty else { throw Fault.invalid("Name a bucket and an object.") }
     }
 
-    func download() throws -> WebResponse {
-        let version = request.query["version"].map { "?version-id=\(RequestTarget.encoded($0))" } ?? ""
+    /// An object, one of its versions, or a folder.
+    static func download(_ page: Page) throws -> WebResponse {
+        let id = page.request.query["id"] ?? ""
+        guard id.utf8.last == UInt8(ascii: "/"), page.request.query["version"] == nil else {
+            return try ObjectTransfers(page: page).download()
+        }
+        let (bucket, prefix) = id.splitAtFirstSlash
+        return try FolderDownload(page: page, bucket: bucket, prefix: prefix).respond()
+    }
+
+    private func download() throws -> WebResponse {
+        let parameter = page.session.hasOnlyS3 ? "versionId" : "version-id"
+        let version = request.query["version"].map { "?\(parameter)=\(RequestTarget.encoded($0))" } ?? ""
         var headers: APIClient.Headers = []
         if let range = request.head.string("range"), !range.contains(",") {
             headers = [("Range", range)] + (request.head.string("if-range").map { [("If-Range", $0)] } ?? [])
         }
-        let stream = try page.api.open(try swiftPath + version, headers: headers)
+        let stream = try page.api.open(try path + version, headers: headers)
         let name = key.utf8.split(separator: UInt8(ascii: "/")).last.map { String(decoding: $0, as: UTF8.self) }
         var response = WebResponse.attachment(name ?? "object")
         // With any other type, a page could load the object as a script or a style sheet.
@@ -48,7 +59,7 @@ struct ObjectTransfers {
             response = try page.api.upload(
                 to: "\(s3Path)?partNumber=\(part)&uploadId=\(RequestTarget.encoded(upload))", headers: [])
         } else {
-            response = try page.api.upload(to: try swiftPath, headers: typeHeader)
+            response = try page.api.upload(to: try path, headers: typeHeader)
         }
         return .json(["etag": JSONValue(response.header("etag"))])
     }

@@ -269,7 +269,9 @@ struct ActionPages {
         throws -> WebResponse
     {
         var scope = targets[0]
-        if let load = action.load, request.method == "GET" { scope["$loaded"] = try page.api.perform(load, in: scope) }
+        if let load = action.load, request.method == "GET", load.condition?.holds(in: scope) ?? true {
+            scope["$loaded"] = try page.api.perform(load, in: scope)
+        }
         let fields = action.fields.filter { $0.condition.holds(in: scope) }
         func views(isAdvanced: Bool) -> [View] {
             fields.filter { $0.isAdvanced == isAdvanced }.map {

@@ -39,7 +39,9 @@ final class Page {
 
     func panel(_ id: String) throws -> Panel {
         guard let panel = visit.site.panels[id], has(panel.service) else { throw Fault(404, "There is no such page.") }
-        guard isOffered(panel) else { throw Fault(403, "Your roles here do not give access to this page.") }
+        guard isOffered(panel) else {
+            throw Fault(403, "Your \(session.hasOnlyS3 ? "policies" : "roles here") do not give access to this page.")
+        }
         return panel
     }
 
@@ -72,12 +74,13 @@ final class Page {
             view.set("scope", account.name)
             view.set("scopeKind", "Account")
             view.set("isStoreUser", account.isOwn)
+            view.set("isMinIOUser", account.hints != nil)
         }
         if visit.dashboard.manual != nil {
             let page = panel.flatMap { visit.site.panels.entry(of: $0.id)?.manual }
             view.set("manual", Manual.address(of: page ?? "index"))
         }
-        view.set("user", session.userName)
+        view.set("user", session.details.at(["user", "login"]).string ?? session.userName)
         view.set("csrf", csrfToken)
         view.set("message", message)
         view.set("refresh", isLive ? (isBusy ? "2" : "10") : nil)

@@ -217,7 +217,9 @@ struct PanelPages {
             table.set("isCompact", true)
             table.set("next", next.map { Address.of(name, [("parent", resources.parent), ("marker", $0)]) })
             return table
-        case .facts(let facts): return ["template": "facts", "facts": page.facts(facts, in: scope)]
+        case .facts(let labeled):
+            let facts = page.facts(labeled, in: scope)
+            return section.isOptional && facts.isEmpty ? nil : ["template": "facts", "facts": facts]
         case .text(let template): return ["template": "text", "text": Self.printable(template.text(in: scope))]
         case .meters(let meters):
             let views = meters.compactMap { view(of: $0, in: scope) }

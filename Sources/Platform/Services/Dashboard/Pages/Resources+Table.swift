@@ -7,6 +7,10 @@ extension Resources {
 
     /// The first column leads to the resource.
     var columns: [Labeled] {
+        // The S3 API's listings have no content types.
+        if panel.id == ObjectBrowser.panel, page.session.hasOnlyS3 {
+            return panel.columns.filter { $0.label != "Type" }
+        }
         guard let owner = panel.owner, scope["$all"].isTrue else { return panel.columns }
         return panel.columns + [Labeled(label: "Project", template: owner)]
     }

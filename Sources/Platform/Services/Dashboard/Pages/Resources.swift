@@ -62,7 +62,7 @@ struct Resources {
             // Headers do not say what they are about.
             return show.method == "HEAD" ? item.with([JSONMember("name", .string(id))]) : item
         }
-        guard let list = panel.list else { return .null }
+        guard let list = panel.find ?? panel.list else { return .null }
         let items = try page.api.perform(list, in: scope).elements
         guard let item = items.first(where: { panel.filter.holds(in: scope.with($0)) && key(of: $0) == id }) else {
             throw Fault(404, "It does not exist, or it has been deleted.")

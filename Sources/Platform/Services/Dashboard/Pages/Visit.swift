@@ -13,7 +13,7 @@ final class Visit {
         self.request = request
         self.site = site
         self.dashboard = dashboard
-        api = APIClient(site: site, request: request)
+        api = APIClient(site: site, store: dashboard.configuration.store, request: request)
     }
 
     func respond() throws -> WebResponse {
@@ -67,7 +67,7 @@ final class Visit {
             return .attachment("ca.pem", body: certificate)
         case ("GET", "openrc") where session.account == nil: return ClientSettings(session: session).openrc
         case ("GET", "clouds.yaml") where session.account == nil: return ClientSettings(session: session).cloudsYAML
-        case ("GET", "download"): return try ObjectTransfers(page: page).download()
+        case ("GET", "download"): return try ObjectTransfers.download(page)
         case ("PUT", "upload"): return try ObjectTransfers(page: page).upload()
         case ("POST", "upload"): return try ObjectTransfers(page: page).changeMultipartUpload()
         case ("GET", _), ("POST", _), ("PUT", _):
