@@ -380,7 +380,7 @@ let package = Package(
         target("Node", "Node", ["AuditLog", "CCrashReport", "Identities", "ProxyRouter", nioHelpers]),
         target("CommandKit", "Commands/Kit", ["LocalNode", "Login", "Setup", "Throttling", arguments]),
         target("CloudCommands", "Platform/Commands", ["CommandKit", "Launch"]),
-        target("ObjectCommands", "Commands/Objects", ["CommandKit", "ObjectClient"]),
+        target("ObjectCommands", "Commands/Objects", ["CommandKit", "Diagnostics", "ObjectClient"]),
         target("ClusterCommands", "Commands/Cluster", ["Alerts", "Bench", "CommandKit", "Identities", "NodeBackup"]),
         target("NodeCommands", "Commands/Node", ["ClusterCommands", "Node"]),
         target(

@@ -1,4 +1,5 @@
 import JSON
+import S3Protocol
 import Testing
 
 @testable import ObjectClient
@@ -154,9 +155,36 @@ struct MigrationTests {
         }
     }
 
-    @Test func anExpiryOfTheWrongTypeIsNotTakenForNone() {
-        let error = #expect(throws: (any Error).self) { try identities(by: "root", expiry: 2_000_000_000) }
-        #expect(error.map { "\($0)".hasSuffix("K6: 'expiration' is not of type 'string'") } == true)
+    @Test func anExpiryOfTheWrongTypeCostsOnlyItsKey() throws {
+        let found = try identities(by: "root", expiry: 2_000_000_000)
+        #expect(found.unreadable["key K6"]?.hasSuffix("'expiration' is not of type 'string'") == true)
+        #expect(found.keys.keys.sorted() == ["K1", "K2"])
+    }
+
+    @Test func aDryRunLeadsWithItsSummaryAndShowsEveryConflict() {
+        var report = MigrationReport(isDryRun: true)
+        for number in 0..<3000 { report.differences.add(ImportFinding(kind: .missing, name: "s3://b/\(number)")) }
+        report.differences.add(ImportFinding(kind: .conflict, name: "user ann", reason: "held back"))
+        #expect(report.lines[1].hasPrefix("Objects in"))
+        #expect(report.lines[3] == "conflict: user ann: held back")
+        #expect(report.lines.count == 25 && report.lines[24].hasPrefix("and 2980 more"))
+    }
+
+    @Test func aLifecycleRuleThatCannotBeMovedCostsOnlyItself() throws {
+        let rules = [
+            "plain": "<Expiration><Days>1</Days></Expiration>",
+            "all": "<Expiration><Days>2</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+            "markers": "<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration>",
+            "narrow": "<Filter><Unknown>x</Unknown></Filter><Expiration><Days>4</Days></Expiration>",
+        ].sorted(by: <).map { "<Rule><ID>\($0)</ID><Status>Enabled</Status>\($1)</Rule>" }
+        let text = "<LifecycleConfiguration>\(rules.joined())</LifecycleConfiguration>"
+        let movable = MovableLifecycle(try XMLElement.parse(Array(text.utf8)))
+        #expect(try LifecycleRules(movable.document).document.all("Rule").map { $0.string("ID") } == ["all", "plain"])
+        let names = [
+            "ExpiredObjectAllVersions in the lifecycle rule all", "the lifecycle rule markers",
+            "the lifecycle rule narrow",
+        ]
+        #expect(movable.losses.count == 3 && zip(movable.losses, names).allSatisfy { $0.hasPrefix($1) })
     }
 
     @Test func anExportGivesNobodyMoreRights() throws {

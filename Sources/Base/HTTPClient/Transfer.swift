@@ -31,6 +31,7 @@ final class Transfer {
     var lists: [UnsafeMutablePointer<curl_slist>] = []
 
     private let upload: Upload
+    private let trustAdvice: String
     private var parser = ResponseHeadParser()
     private var chunk: [UInt8] = []
     private var chunkOffset = 0
@@ -55,6 +56,10 @@ final class Transfer {
         self.request = request
         self.route = route
         self.upload = upload
+        trustAdvice =
+            configuration.caFile == nil
+            ? ". If a private authority has signed it, name the file with that authority's certificate in SSL_CERT_FILE"
+            : ". It has to be for this host name, and from the authority that was given"
         if case .bytes(let bytes) = upload { chunk = bytes }
         installCallbacks()
         try configure(upload, configuration)
@@ -97,6 +102,7 @@ final class Transfer {
         var reason = code == CURLE_OK ? "incomplete response" : String(cString: curl_easy_strerror(code))
         // Without a `failure`, only a refused resend aborts a transfer.
         if code == CURLE_ABORTED_BY_CALLBACK { reason = "no response" }
+        if code == CURLE_PEER_FAILED_VERIFICATION { reason += trustAdvice }
         if isConnected {
             finish(HTTPClientError(.interrupted, "the connection to \(place) broke off: \(reason)"))
         } else if refusedAddress {

@@ -123,7 +123,7 @@ enum BucketCommand {
                 """)
 
         @Argument(help: "The bucket here.", completion: .buckets, transform: bucket(named:)) var name: S3Location
-        @Option(help: ArgumentHelp("The AWS profile with the other store's endpoint_url and keys.", valueName: "name"))
+        @Option(help: ArgumentHelp("The other store: an AWS profile, or an alias of mc.", valueName: "name"))
         var fromProfile: String
         @Option(
             help: ArgumentHelp("The bucket there. (default: the same name)", valueName: "name"),
@@ -141,7 +141,7 @@ enum BucketCommand {
         }
 
         func run(_ client: S3Client) throws {
-            let source = try ImportSource(S3Client(S3Endpoint(.profile(fromProfile))))
+            let source = try ImportSource(S3Client(S3Endpoint((try? .profile(fromProfile)) ?? .source(fromProfile))))
             var options = ImportPass.Options()
             options.deletes = delete
             options.maxDeletions = maxDelete

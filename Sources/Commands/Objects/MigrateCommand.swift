@@ -1,6 +1,9 @@
 import ArgumentParser
+import ClusterMap
+import Diagnostics
 import Glibc
 import JSON
+import LocalNode
 import ObjectClient
 
 /// `ringfort migrate`.
@@ -11,20 +14,28 @@ struct MigrateCommand: EndpointCommand {
         discussion: """
             It only reads the source. Run it again to follow what has changed there, deletions included, and a last \
             time after you have stopped the writers. What others have written here stays. It ends with a comparison, \
-            and exits with 1 if that finds a difference.
+            and exits with 1 if that finds a difference. The source is a running store, or the drives of a stopped MinIO.
 
               mc alias set old http://minio.example.com:9000 ROOT_USER ROOT_PASSWORD
               ringfort migrate old --dry-run
               ringfort migrate old
+              ringfort migrate /mnt/minio/data{1...4}
             """)
 
     @Argument(
-        help: "An alias of mc, an AWS profile, or a URL whose keys are in MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.")
-    var source: String
+        help: """
+            An alias of mc, an AWS profile, a URL whose keys are in MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or the \
+            directories of a stopped MinIO, each with a slash.
+            """, completion: .directory)
+    var source: [String]
     @Option(
         help: ArgumentHelp("Move only this bucket, and no users. Can be repeated.", valueName: "name"),
         transform: BucketCommand.bucket(named:))
     var bucket: [S3Location] = []
+    @Option(
+        help: ArgumentHelp("Leave out this bucket. Can be repeated.", valueName: "name"),
+        transform: BucketCommand.bucket(named:))
+    var skipBucket: [S3Location] = []
     @Option(
         help: ArgumentHelp("Leave out \(MigrateCommand.parts). Can be repeated.", valueName: "part"),
         transform: MigrateCommand.part)
@@ -38,10 +49,13 @@ struct MigrateCommand: EndpointCommand {
     @Flag(name: [.customShort("n"), .long], help: "List the changes without making them.") var dryRun = false
     @Flag(help: "Go by the listings, and miss changes to the tags and locks of objects that are here.") var quick =
         false
+    @Flag(
+        help: "Delete MinIO's files from its drives afterwards, for each bucket that has arrived without a difference.")
+    var deleteSource = false
     @Flag(name: .shortAndLong, help: "Show no progress.") var quiet = false
     @Option(help: ArgumentHelp("The maximum number of keys at a time.", valueName: "count")) var parallel = 16
     @Option(help: MigrateCommand.maxDeleteHelp) var maxDelete: Int?
-    @Option(help: ArgumentHelp("The source's region, if it has one.", valueName: "name")) var fromRegion: String?
+    @Option(help: ArgumentHelp("The source's region, if it does not tell.", valueName: "name")) var fromRegion: String?
     @Option(help: ArgumentHelp("The certificate authority of the source.", valueName: "file"), completion: .file())
     var fromCaFile: String?
     @Option(
@@ -72,7 +86,25 @@ struct MigrateCommand: EndpointCommand {
         return part
     }
 
+    /// A bare word is an alias, whatever directories there are.
+    private var namesDrives: Bool { source.allSatisfy { $0.contains("/") && !$0.contains("://") } }
+
     func validate() throws {
+        guard namesDrives || source.count == 1 else {
+            throw ValidationError("Name one running store, or directories with a slash, such as ./data.")
+        }
+        guard namesDrives || !deleteSource else {
+            throw ValidationError("--delete-source needs MinIO's directories, with a slash, such as ./data.")
+        }
+        guard !namesDrives || sourceDrive.isEmpty && fromRegion == nil && fromCaFile == nil else {
+            throw ValidationError("--source-drive, --from-region and --from-ca-file are for a running source.")
+        }
+        guard !deleteSource || !dryRun && !quick else {
+            throw ValidationError("--delete-source cannot be combined with --dry-run or --quick.")
+        }
+        guard bucket.isEmpty || skipBucket.isEmpty else {
+            throw ValidationError("Give either --bucket or --skip-bucket.")
+        }
         guard TransferSettings.parallelisms.contains(parallel) else {
             throw ValidationError("--parallel must be from 1 to \(TransferSettings.parallelisms.upperBound).")
         }
@@ -85,36 +117,75 @@ struct MigrateCommand: EndpointCommand {
     }
 
     func run(_ client: S3Client) throws {
-        var settings = try EndpointSettings.source(source)
-        settings.region = fromRegion ?? settings.region
-        settings.caFile = fromCaFile ?? settings.caFile
         var options = Migration.Options()
         options.buckets = bucket
+        options.skippedBuckets = Set(skipBucket)
         options.skipped = Set(skip)
         options.adopted = Set(adopt)
         options.recordPath = record
         options.sourceDrives = sourceDrive
+        options.freeBytes = client.endpoint.dataDirectory.flatMap { try? Self.freeBytes(of: $0) }
         options.objects.isDryRun = dryRun
         options.objects.checksAttributes = !quick
         options.objects.parallelism = parallel
         options.objects.maxDeletions = maxDelete
-        var migration = try Migration(
-            from: S3Client(S3Endpoint(settings)), to: client, options: options, progress: ImportProgress(isQuiet: quiet)
-        )
-        if !dryRun, !adopt.isEmpty {
-            let names = adopt.map(\.bucket).joined(separator: ", ")
-            try confirmation.ask(
-                "Let the source's users, lifecycle rules, policy and lock act on all objects in \(names)?")
-        }
-        if !dryRun, let maxDelete, maxDelete > 0 {
-            try confirmation.ask("Delete up to \(maxDelete) version(s) in each bucket that the source no longer has?")
-        }
-        let report = try migration.run()
+        let report = try namesDrives ? moveDrives(to: client, options) : moveStore(to: client, options)
         if access.json {
             print(report.json.text)
         } else {
             for line in report.lines { print(line.escapedForTerminal) }
         }
         if !report.isSuccess { throw ExitCode.failure }
+    }
+
+    private func moveStore(to client: S3Client, _ options: Migration.Options) throws -> MigrationReport {
+        var settings = try EndpointSettings.source(source[0])
+        settings.region = fromRegion ?? settings.region
+        settings.caFile = fromCaFile ?? settings.caFile
+        var migration = try Migration(
+            from: S3Client(S3Endpoint(settings)), to: client, options: options, progress: ImportProgress(isQuiet: quiet)
+        )
+        try confirm()
+        return try migration.run()
+    }
+
+    private func moveDrives(to client: S3Client, _ options: Migration.Options) throws -> MigrationReport {
+        var options = options
+        if let user = environmentVariable("MINIO_ROOT_USER"), let password = environmentVariable("MINIO_ROOT_PASSWORD")
+        {
+            options.rootKey = (user, password)
+        }
+        let migration = try DriveMigration(drives: MinIOServer.folders(of: source), recordPath: record)
+        try confirm()
+        var report = try migration.run(to: client, options: options, progress: ImportProgress(isQuiet: quiet))
+        if options.rootKey == nil, bucket.isEmpty, !skip.contains(.users) {
+            report.unchecked.append("the root user's key, which needs MINIO_ROOT_USER and MINIO_ROOT_PASSWORD")
+        }
+        if deleteSource { try migration.deleteSource(after: &report, to: client) }
+        return report
+    }
+
+    private func confirm() throws {
+        guard !dryRun else { return }
+        if !adopt.isEmpty {
+            let names = adopt.map(\.bucket).joined(separator: ", ")
+            try confirmation.ask(
+                "Let the source's users, lifecycle rules, policy and lock act on all objects in \(names)?")
+        }
+        if let maxDelete, maxDelete > 0 {
+            try confirmation.ask("Delete up to \(maxDelete) version(s) in each bucket that the source no longer has?")
+        }
+        if deleteSource { try confirmation.ask("Delete MinIO's files once they have been copied and compared?") }
+    }
+
+    /// `nil` if a disk does not tell its size.
+    private static func freeBytes(of data: String) throws -> Int64? {
+        try RunningStoreOptions(data: data).ask { client in
+            let (map, directory) = (try client.map(), ClusterDirectory(data))
+            let capacity = Capacity(
+                map: map, nodes: try NodeView.all(map, client), localNode: try MemberFile.open(directory)?.node,
+                directory: directory)
+            return capacity.usableTotal > 0 ? capacity.usableFree : nil
+        }
     }
 }

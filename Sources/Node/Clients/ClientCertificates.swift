@@ -94,7 +94,6 @@ package final class ClientCertificates: Sendable {
     }
 
     private static let authorityName = "ca.pem"
-    private static let maxAuthorityBytes = 16 << 20
 
     /// Where the certificate of the cluster's own authority is, for clients that may run anywhere on this machine.
     package static func authorityFile(_ directory: ClusterDirectory) -> String {
@@ -109,13 +108,19 @@ package final class ClientCertificates: Sendable {
     /// with both the cluster's authority and the machine's.
     package static func trustFile(_ directory: ClusterDirectory, hasPublicURL: Bool) throws -> String {
         let own = authorityFile(directory)
-        let machineFile = getenv("SSL_CERT_FILE").map { String(cString: $0) } ?? "/etc/ssl/certs/ca-certificates.crt"
-        guard hasPublicURL, let authority = try AtomicFile.read(own, limit: maxAuthorityBytes),
-            let others = try? AtomicFile.read(machineFile, limit: maxAuthorityBytes)
-        else { return own }
-        let path = String(own.dropLast(authorityName.count)) + "ca-bundle.pem"
-        try AtomicFile.update(authority + [UInt8(ascii: "\n")] + others, at: path, usesReserve: false)
-        return path
+        let path = bundleFile(directory)
+        return try hasPublicURL && AuthorityBundle.write(adding: [own], to: path) ? path : own
+    }
+
+    /// The same for a certificate from elsewhere: `nil` unless this node has been given authorities in `SSL_CERT_FILE`.
+    static func namedTrustFile(_ directory: ClusterDirectory) throws -> String? {
+        guard let named = getenv("SSL_CERT_FILE").map({ String(cString: $0) }), !named.isEmpty else { return nil }
+        let path = bundleFile(directory)
+        return try AuthorityBundle.write(adding: [AuthorityBundle.systemFile], to: path) ? path : named
+    }
+
+    private static func bundleFile(_ directory: ClusterDirectory) -> String {
+        String(authorityFile(directory).dropLast(authorityName.count)) + "ca-bundle.pem"
     }
 
     /// Exports when the certificate in use expires.

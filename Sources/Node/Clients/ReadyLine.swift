@@ -42,6 +42,8 @@ package struct ReadyLine {
         if encryption == .own {
             let file = try ClientCertificates.trustFile(directory, hasPublicURL: frontend.cloudOrigin != nil)
             variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, file) }
+        } else if encryption != .none, let file = try ClientCertificates.namedTrustFile(directory) {
+            variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, file) }
         }
         let text = variables.map { "export \($0)=\(Quoting.shell($1))\n" }.joined()
         try directory.secretFiles.write(Array(text.utf8), to: path)

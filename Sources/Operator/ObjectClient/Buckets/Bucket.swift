@@ -8,6 +8,10 @@ package struct Bucket {
     /// Versioning that has been on can only be suspended.
     package enum Versioning: String {
         case off, on, suspended
+
+        init(_ configuration: XMLElement?) {
+            self = configuration?.string("Status").map { $0 == "Enabled" ? .on : .suspended } ?? .off
+        }
     }
 
     let location: S3Location
@@ -25,15 +29,18 @@ package struct Bucket {
     /// - Parameter withLock: some endpoints turn on object lock only for a new bucket.
     /// - Parameter dialect: `nil` for the store's usual one.
     package func create(withLock: Bool = false, dialect: Dialect? = nil) throws {
+        let lock = withLock ? [HTTPField("x-amz-bucket-object-lock-enabled", "true")] : []
+        try create(in: client.endpoint.region, headers: lock + (dialect.map { [$0.header] } ?? []))
+    }
+
+    func create(in region: String, headers: [HTTPField]) throws {
         guard try S3Failure.ignoring(400, 403, 404, in: { try client.send(S3Request("HEAD", location)) }) == nil else {
             throw CommandError("the bucket \(name) already exists")
         }
-        var request = S3Request("PUT", location)
-        if withLock { request.headers = [HTTPField("x-amz-bucket-object-lock-enabled", "true")] }
-        if let dialect { request.headers.append(dialect.header) }
-        if client.endpoint.region != S3Endpoint.defaultRegion {
+        var request = S3Request("PUT", location, headers: headers)
+        if region != S3Endpoint.defaultRegion {
             request = request.with(document: "CreateBucketConfiguration") {
-                $0.add("LocationConstraint", Array(client.endpoint.region.utf8))
+                $0.add("LocationConstraint", Array(region.utf8))
             }
         }
         try client.send(request)
@@ -59,8 +66,7 @@ package struct Bucket {
         let document = try S3Failure.ignoring(501) {
             try client.document("VersioningConfiguration", request("GET", "versioning"))
         }
-        guard let status = document?.string("Status") else { return .off }
-        return status == "Enabled" ? .on : .suspended
+        return Versioning(document)
     }
 
     /// Turning it off keeps the existing versions.

@@ -23,13 +23,12 @@ struct DriveSource: StoppedMinIO {
 
     var deploymentID: String { volume.deploymentID }
     var warnings: [String] { volume.warnings }
-    var drives: [String] { volume.drives }
 
     func revision() throws -> String { try volume.revision() }
 
     func remove(bucket: String) throws -> [String] { try VolumeRemoval(volume).remove(bucket: bucket) }
 
-    func removeSystemFiles() throws { try VolumeRemoval(volume).removeSystemFiles() }
+    func removeSystemFiles() throws -> [String] { try VolumeRemoval(volume).removeSystemFiles() }
 
     // MARK: Objects
 
@@ -129,6 +128,8 @@ struct DriveSource: StoppedMinIO {
             files.first { "iam-assets/\($0.key).json" == path }?.value.encoded
         }
     }
+
+    func serverConfiguration() throws -> [String: [String: [String: String]]] { try volume.configuration() }
 
     func serverNotes() throws -> [String] {
         let stored = try volume.configuration()

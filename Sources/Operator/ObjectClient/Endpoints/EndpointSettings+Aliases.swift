@@ -1,6 +1,7 @@
 import Daemon
 import JSON
 import LocalNode
+import S3Protocol
 
 extension EndpointSettings {
     /// An alias in the `config.json` of `mc`.
@@ -12,6 +13,30 @@ extension EndpointSettings {
 
     /// Finds the store that a migration reads: a URL with MinIO's root variables, an alias of `mc`, or an AWS profile.
     package static func source(_ name: String) throws -> EndpointSettings {
+        var settings = try find(source: name)
+        settings.trustAuthorities(in: configFolders + (environmentVariable("HOME").map { [$0 + "/.minio"] } ?? []))
+        return settings
+    }
+
+    /// Those of `mc`.
+    private static var configFolders: [String] {
+        environmentVariable("MC_CONFIG_DIR").map { [$0] }
+            ?? environmentVariable("HOME").map { [$0 + "/.mc", $0 + "/.mcli"] } ?? []
+    }
+
+    /// Trusts the certificates in each folder's `certs/CAs` besides the machine's, unless an authority has been named.
+    ///
+    /// libcurl takes them as one file. If the cache has no room for that, the error about the certificate has a remedy.
+    mutating func trustAuthorities(in folders: [String]) {
+        guard caFile == nil, url?.lowercased().hasPrefix("https:") == true, let cache = cacheFolder("authorities"),
+            let text = AuthorityBundle.text(adding: folders.map { $0 + "/certs/CAs" }),
+            (try? LocalPath.openFolder(cache, creating: true, mode: 0o700)) != nil
+        else { return }
+        let path = "\(cache)/\(Checksum(.sha256, of: text).hex.prefix(16)).pem"
+        if (try? AtomicFile.update(text, at: path, usesReserve: false)) != nil { caFile = path }
+    }
+
+    private static func find(source name: String) throws -> EndpointSettings {
         guard !name.contains("://") else {
             guard let user = environmentVariable("MINIO_ROOT_USER"),
                 let password = environmentVariable("MINIO_ROOT_PASSWORD")
@@ -19,8 +44,7 @@ extension EndpointSettings {
             return EndpointSettings(url: name, keys: [user, password])
         }
         if let text = environmentVariable("MC_HOST_" + name) { return try EndpointSettings(host: text) }
-        let home = environmentVariable("HOME").map { [$0 + "/.mc", $0 + "/.mcli"] } ?? []
-        for path in (environmentVariable("MC_CONFIG_DIR").map { [$0] } ?? home).map({ $0 + "/config.json" }) {
+        for path in configFolders.map({ $0 + "/config.json" }) {
             if let settings = try aliasFile(path)?.aliases[name].flatMap(EndpointSettings.init(alias:)) {
                 return settings
             }

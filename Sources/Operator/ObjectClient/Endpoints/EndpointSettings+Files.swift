@@ -13,6 +13,7 @@ extension EndpointSettings {
         }
         var settings = EndpointSettings { variables[$0] }
         settings.operatorHeaders = node.operatorHeaders
+        settings.dataDirectory = directory
         return settings
     }
 

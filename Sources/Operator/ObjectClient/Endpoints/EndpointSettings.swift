@@ -25,6 +25,8 @@ package struct EndpointSettings: Sendable {
     package var swiftSignIn: SwiftSignIn?
     /// For every request: they tell a node's audit log who runs the command.
     package var operatorHeaders: [(name: String, value: String)] = []
+    /// That of the node on this machine whose keys these are.
+    var dataDirectory: String?
 
     package init() {}
 

@@ -21,6 +21,8 @@ package struct S3Endpoint: Sendable {
     let swiftAuthURL: HTTPURL?
     let swiftSignIn: EndpointSettings.SwiftSignIn?
     let operatorHeaders: [HTTPField]
+    /// See `EndpointSettings`.
+    package let dataDirectory: String?
     private let isVirtualHosted: Bool
 
     /// Signature Version 4 allows a week at most.
@@ -48,7 +50,7 @@ package struct S3Endpoint: Sendable {
             throw CommandError("AWS_MAX_ATTEMPTS, or the profile's max_attempts, must be a number from 1 to 100")
         }
         region = settings.region ?? Self.defaultRegion
-        guard region.utf8.allSatisfy({ $0.isLetterOrDigit || "._-".utf8.contains($0) }) else {
+        guard region.isEmpty || Self.isRegion(region) else {
             throw CommandError("a region's name has only letters, digits, dots, dashes and underscores")
         }
         self.url = url
@@ -58,6 +60,7 @@ package struct S3Endpoint: Sendable {
         sessionToken = settings.sessionToken
         renewalAdvice = settings.renewalAdvice
         caFile = settings.caFile
+        dataDirectory = settings.dataDirectory
         verifiesCertificates = settings.verifiesCertificates
         waitsForServer = settings.waitsForServer
         swiftSignIn = settings.swiftSignIn
@@ -68,6 +71,10 @@ package struct S3Endpoint: Sendable {
         isVirtualHosted = settings.addressingStyle?.lowercased() == "virtual"
         let authURL = settings.swiftAuthURL.flatMap { HTTPURL($0) }
         swiftAuthURL = authURL?.description.hasPrefix(url.description) == true ? authURL : nil
+    }
+
+    static func isRegion(_ name: String) -> Bool {
+        1...64 ~= name.utf8.count && name.utf8.allSatisfy { $0.isLetterOrDigit || "._-".utf8.contains($0) }
     }
 
     var scheme: String { url.isTLS ? "https://" : "http://" }

@@ -23,7 +23,7 @@ package struct BucketImport: Sendable {
         case waiting(RefusedKeys.Refusal)
     }
 
-    let source: S3Client
+    let source: any SourceStore
     let from: S3Location
     let client: S3Client
     let bucket: S3Location
@@ -32,7 +32,7 @@ package struct BucketImport: Sendable {
     /// Versions that are listed ahead of their transfer.
     static let batchSize = 1000
 
-    init(_ from: S3Location, at source: S3Client, into bucket: S3Location, at client: S3Client) {
+    init(_ from: S3Location, at source: any SourceStore, into bucket: S3Location, at client: S3Client) {
         self.source = source
         self.from = from
         self.client = client
@@ -48,7 +48,8 @@ package struct BucketImport: Sendable {
     ///   - onBatch: gets versions that are here now, and the totals so far.
     ///   - select: returns the versions of a key that are to be copied, oldest first.
     func copy(
-        under prefixes: [S3Location], onFailure: (String) -> Void, onBatch: ([VersionImport], Report) throws -> Void,
+        under prefixes: [S3Location], at source: S3Client, onFailure: (String) -> Void,
+        onBatch: ([VersionImport], Report) throws -> Void,
         select: @escaping @Sendable (ObjectHistory) throws -> [VersionImport]
     ) throws -> Report {
         let threads = ThreadBudget(Self.parallelKeys)
@@ -107,7 +108,7 @@ package struct BucketImport: Sendable {
                 outcomes.append(try version.run() ? .imported(version) : .present(version))
             } catch let refusal as RefusedKeys.Refusal {
                 outcomes.append(.waiting(refusal))
-            } catch  where !(error is HTTPClientError) && !client.isTemporary(error) {
+            } catch  where !error.isOutage {
                 outcomes.append(.failed("\(name): \(error)"))
             }
         }

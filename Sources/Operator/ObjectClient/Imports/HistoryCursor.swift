@@ -1,7 +1,7 @@
 import S3Protocol
 
 /// Reads a bucket's listing key by key, so that two buckets can be walked side by side with a page of each in memory.
-struct HistoryCursor {
+struct HistoryCursor: KeyCursor {
     private let client: S3Client
     private let bucket: S3Location
     private let listsVersions: Bool

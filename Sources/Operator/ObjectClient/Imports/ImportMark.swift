@@ -58,5 +58,8 @@ extension ObjectEntry {
     /// Whether it was written without versioning, so that its id does not identify its content.
     var isNullVersion: Bool { versionID == nil || versionID == "null" }
 
+    /// Makes a read fail if the object has been replaced. SeaweedFS would judge it by the current version.
+    var sameContent: [HTTPField] { isNullVersion ? condition("If-Match") : [] }
+
     func hasListedContent(of other: ObjectEntry) -> Bool { size == other.size && etag == other.etag }
 }

@@ -17,6 +17,10 @@ package struct ImportPass: Sendable {
         package var isDryRun = false
         /// Keys that the source has and does not list. The current version of each is copied.
         var unlisted: [ObjectKey] = []
+        /// Set if a version is copied although its ETag only looks like the MD5 of its bytes.
+        var randomETags: RandomETags?
+        /// Whether the copies that the source lacks are kept without a word.
+        var ignoresLeftovers = false
         /// Keys at a time.
         package var parallelism = BucketImport.parallelKeys
 
@@ -63,9 +67,12 @@ package struct ImportPass: Sendable {
         _ progress: ImportProgress
     ) {
         self.source = source
+        var options = options
+        // MinIO checks each block against a checksum of its own as it reads it.
+        if source.isMinIO, options.randomETags == nil { options.randomETags = RandomETags() }
         self.options = options
         self.progress = progress
-        copier = BucketImport(from, at: source.client, into: bucket, at: client)
+        copier = BucketImport(from, at: source.store, into: bucket, at: client)
     }
 
     private mutating func inspect(enablesVersioning: Bool) throws {
@@ -76,12 +83,14 @@ package struct ImportPass: Sendable {
         func id(_ response: HTTPClientResponse?) -> Substring? {
             response?.header("x-ringfort-buckets")?.split(separator: " ").first
         }
-        sourceVersioning = try existsThere ? S3Failure.ignoring(403) { try Bucket(from, other).versioning() } : .off
+        sourceVersioning = try existsThere ? S3Failure.ignoring(403) { try source.versioning(of: from) } : .off
         keepsVersions = sourceVersioning != .off
         guard existsHere else { return }
         let own = try versioning(of: bucket, at: client)
         guard id(own) != nil else { throw Self.unsuitableTarget }
-        guard try id(S3Failure.ignoring(403, 404, 501) { try versioning(of: from, at: other) }) != id(own) else {
+        if let live = source.client,
+            try id(S3Failure.ignoring(403, 404, 501) { try versioning(of: from, at: live) }) == id(own)
+        {
             throw CommandError("the source is the bucket \(bucket.bucket) itself")
         }
         let state = try Bucket(bucket, client).versioning()
@@ -125,16 +134,16 @@ package struct ImportPass: Sendable {
             for outcome in outcomes {
                 totals.add(outcome.totals)
                 outcome.findings.forEach(onFinding)
-                try leftovers.add(outcome.leftovers, isGone: outcome.isGone)
+                if !options.ignoresLeftovers { try leftovers.add(outcome.leftovers, isGone: outcome.isGone) }
             }
             batch = []
             listed = 0
         }
         let late = try walk { key, there, here in
-            if !there.entries.isEmpty, !unlisted.contains(key) { totals.keysThere += 1 }
+            if !there.entries.isEmpty || there.failure != nil, !unlisted.contains(key) { totals.keysThere += 1 }
             if !here.entries.isEmpty { leftovers.keysHere += 1 }
             batch.append((key, there, here))
-            listed += there.entries.count + here.entries.count
+            listed += max(1, there.entries.count + here.entries.count)
             if listed >= BucketImport.batchSize { try flush() }
         }
         try flush()
@@ -182,11 +191,11 @@ package struct ImportPass: Sendable {
     }
 
     /// Garage and R2 have no listing of versions, and some stores respond to it with a listing of objects.
-    private func listSource() throws -> HistoryCursor {
-        do { return try HistoryCursor(copier.from, at: copier.source, listsVersions: true) } catch
-            where sourceVersioning == .off && !(error is HTTPClientError) && !copier.source.isTemporary(error)
+    private func listSource() throws -> any KeyCursor {
+        do { return try copier.source.keys(in: copier.from, listsVersions: true) } catch
+            where sourceVersioning == .off && !error.isOutage
         {
-            return try HistoryCursor(copier.from, at: copier.source, listsVersions: false)
+            return try copier.source.keys(in: copier.from, listsVersions: false)
         }
     }
 

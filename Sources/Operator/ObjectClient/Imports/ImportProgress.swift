@@ -8,6 +8,7 @@ package final class ImportProgress: Sendable {
         var title = ""
         var keys = 0
         var bytes: Int64 = 0
+        var total: Int64?
         var start = ContinuousClock.now
     }
 
@@ -17,9 +18,11 @@ package final class ImportProgress: Sendable {
     package init(isQuiet: Bool) { status = StatusLine(isShown: !isQuiet) }
 
     /// Starts to count anew.
-    package func begin(_ title: String) {
+    ///
+    /// - Parameter total: the bytes that are to be copied, if that is known.
+    package func begin(_ title: String, total: Int64? = nil) {
         status.restart()
-        state.withLock { $0 = State(title: title.escapedForTerminal) }
+        state.withLock { $0 = State(title: title.escapedForTerminal, total: total) }
     }
 
     func advance(keys: Int = 0, bytes: Int = 0) {
@@ -30,7 +33,8 @@ package final class ImportProgress: Sendable {
                 let line = "\(state.title): \(state.keys) keys"
                 guard state.bytes > 0 else { return line }
                 let rate = Double(state.bytes) / ((.now - state.start) / .seconds(1))
-                return "\(line), \(Terminal.size(state.bytes)) copied, \(Terminal.size(Int64(rate)))/s"
+                let total = state.total.map { " of \(Terminal.size(max($0, state.bytes)))" } ?? ""
+                return "\(line), \(Terminal.size(state.bytes))\(total) copied, \(Terminal.size(Int64(rate)))/s"
             }
         }
     }

@@ -4,15 +4,20 @@ import S3Protocol
 
 /// The store that an import reads. Nothing is ever written there.
 package struct ImportSource: Sendable {
-    let client: S3Client
+    let store: any SourceStore
     /// Tells it from other stores: MinIO's deployment id if the key may read that, and otherwise the address.
     let identity: String
     let isMinIO, isAmazon: Bool
     /// `nil` if the key may not list them.
     let buckets: [ObjectEntry]?
 
-    package init(_ client: S3Client) throws {
-        self.client = client
+    /// `nil` for drives.
+    var client: S3Client? { store as? S3Client }
+    var minIO: (any MinIOSource)? { isMinIO ? client.map(MinIOAdmin.init) ?? store as? any MinIOSource : nil }
+
+    package init(_ other: S3Client) throws {
+        let client = other.asSource
+        store = client
         let response = try S3Failure.ignoring(400, 403, 404, 405, 501) { try client.send(S3Request("GET", nil)) }
         let listing = response.flatMap { S3ResponseBody($0.body).result("ListAllMyBucketsResult") }
         let owner = listing?.child("Owner")
@@ -25,6 +30,34 @@ package struct ImportSource: Sendable {
         identity = info?["deploymentID"]?.string ?? client.endpoint.url.authority
     }
 
+    init(_ volume: any StoppedMinIO) {
+        store = volume
+        identity = volume.deploymentID
+        isMinIO = true
+        isAmazon = false
+        buckets = volume.buckets
+    }
+
+    func versioning(of bucket: S3Location) throws -> Bucket.Versioning {
+        if let client { return try Bucket(bucket, client).versioning() }
+        return Bucket.Versioning(try store.configuration("versioning", "VersioningConfiguration", of: bucket))
+    }
+
+    /// A key with fewer rights lists fewer buckets, so this asks for the bucket itself.
+    func has(_ bucket: S3Location) throws -> Bool {
+        guard let client else { return buckets?.contains { $0.location == bucket } == true }
+        return try S3Failure.ignoring(404) { try client.send(S3Request("HEAD", bucket)) } != nil
+    }
+
+    /// `nil` for the default one, or if the key may not read it.
+    func region(of bucket: S3Location) throws -> String? {
+        let found = try S3Failure.ignoring(403) {
+            try store.configuration("location", "LocationConstraint", of: bucket)
+        }
+        guard case let name?? = found?.map(\.trimmedText.text), S3Endpoint.isRegion(name) else { return nil }
+        return name
+    }
+
     /// The same for every MinIO. A proxy may replace the `Server` header.
     private static let minIOOwner = "02d6176db174dc93cb1b899f7c6078f08654445fe8cf1b6ce98d8855f66bdbf4"
 
@@ -32,25 +65,6 @@ package struct ImportSource: Sendable {
     static func keyName(_ id: [UInt8]) -> [UInt8] {
         let name = id.trimmingPrefix("arn:aws:kms:".utf8)
         return name.contains(UInt8(ascii: ":")) ? id : Array(name)
-    }
-}
-
-extension S3Client {
-    /// An object's tags as the value of `x-amz-tagging`, in a fixed order.
-    func tagQuery(of entry: ObjectEntry) throws -> String {
-        var request = S3Request("GET", entry)
-        request.query["tagging"] = ""
-        let tags = try S3Failure.ignoring(501) { try document("Tagging", request) }
-        return (tags?.child("TagSet")?.all("Tag") ?? []).map { tag in
-            [tag.value(of: "Key"), tag.value(of: "Value")].map { S3Escaping.component($0 ?? []) }.joined(separator: "=")
-        }.sorted().joined(separator: "&")
-    }
-
-    /// A bucket's configuration, or `nil` if it has none or the store lacks the feature.
-    func configuration(_ subresource: String, _ root: StaticString, of bucket: S3Location) throws -> XMLElement? {
-        let request = S3Request("GET", bucket, query: [subresource: ""])
-        let response = try S3Failure.ignoring(400, 404, 405, 501) { try send(request) }
-        return response.flatMap { S3ResponseBody($0.body).result(root) }
     }
 }
 

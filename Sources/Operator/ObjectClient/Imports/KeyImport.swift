@@ -21,13 +21,14 @@ struct KeyImport {
     private var outcome = Outcome()
 
     private var client: S3Client { pass.copier.client }
-    private var source: S3Client { pass.copier.source }
+    private var source: any SourceStore { pass.copier.source }
     private var isDryRun: Bool { pass.options.isDryRun }
 
     init(_ key: ObjectKey, there: ObjectHistory, here: ObjectHistory, _ pass: ImportPass) {
         self.pass = pass
         // Versioning may have been turned on at the source since the pass began.
-        self.there = pass.keepsVersions ? there : ObjectHistory(entries: there.current.map { [$0] } ?? [])
+        let entries = pass.keepsVersions ? there.entries : there.current.map { [$0] } ?? []
+        self.there = ObjectHistory(entries: entries, failure: there.failure)
         self.here = here
         original = pass.copier.from.appending(key)
         origin = ImportMark.origin(store: pass.source.identity, original)
@@ -35,7 +36,7 @@ struct KeyImport {
 
     /// Throws only if other keys would fail too.
     mutating func run() throws -> Outcome {
-        do { try bringUpToDate() } catch  where !(error is HTTPClientError) && !client.isTemporary(error) {
+        do { try bringUpToDate() } catch  where !error.isOutage {
             fail("\(original)", "\(error)")
         }
         // What is older stays until its successor is here.
@@ -50,6 +51,10 @@ struct KeyImport {
     }
 
     private mutating func bringUpToDate() throws {
+        if let failure = there.failure {
+            outcome.totals.unattributed = try here.entries.count { try !isOwn($0) }
+            return fail("\(original)", failure)
+        }
         outcome.totals.unattributed = here.entries.count
         var match = try KeyMatch(there, here: here.entries, mark: mark)
         outcome.totals.unattributed = match.extra.count
@@ -78,7 +83,7 @@ struct KeyImport {
         var transfer = pass.copier.version(version.original, as: version.id.text)
         transfer.marked = VersionImport.Marked(
             origin: origin, flags: pass.flags, condition: condition, progress: pass.progress,
-            countsTags: pass.source.isMinIO, isUnlisted: version.copy == nil)
+            countsTags: pass.source.isMinIO, isUnlisted: version.copy == nil, randomETags: pass.options.randomETags)
         return transfer
     }
 
@@ -170,6 +175,7 @@ struct KeyImport {
 
     /// `HEAD` also omits a legal hold that the key may not read.
     private func isReleased(_ entry: ObjectEntry) throws -> Bool {
+        guard let source = pass.source.client else { return true }
         var request = S3Request("GET", entry)
         request.query["legal-hold"] = ""
         let hold = try S3Failure.ignoring(400, 404, 501) { try source.document("LegalHold", request) }
@@ -209,6 +215,7 @@ struct KeyImport {
 
     /// Returns whether the source has the key although it does not list it, as MinIO has `a/b` beside an object `a`.
     private mutating func checkUnlisted() throws -> Bool {
+        guard pass.source.client != nil else { return false }
         let found: ObjectEntry
         do { found = try source.head(ObjectEntry(location: original)).entry } catch let failure as S3Failure
             where [400, 404].contains(failure.status)

@@ -46,6 +46,7 @@ package struct ReplicaImport: Sendable {
     /// clients may have deleted it since.
     package var awaitedKeys: Set<String> = []
 
+    private let source: S3Client
     private let copier: BucketImport
     private let refusedKeys = RefusedKeys()
 
@@ -56,8 +57,9 @@ package struct ReplicaImport: Sendable {
     {
         var remote = remote
         remote.operatorHeaders = [("x-ringfort-accept-ciphertext", "true")]
+        source = S3Client(try S3Endpoint(remote)).asSource
         copier = BucketImport(
-            S3Location(bucket: replica), at: S3Client(try S3Endpoint(remote)), into: S3Location(bucket: bucket),
+            S3Location(bucket: replica), at: source, into: S3Location(bucket: bucket),
             at: S3Client(try S3Endpoint(node)))
     }
 
@@ -68,7 +70,7 @@ package struct ReplicaImport: Sendable {
         -> Outcome
     {
         let request = S3Request("GET", copier.from, query: ["versioning": ""])
-        guard let response = try S3Failure.ignoring(404, in: { try copier.source.send(request) }) else {
+        guard let response = try S3Failure.ignoring(404, in: { try source.send(request) }) else {
             throw Missing()
         }
         let ids = response.header("x-ringfort-buckets")?.split(separator: " ").map(String.init) ?? []
@@ -81,7 +83,7 @@ package struct ReplicaImport: Sendable {
         var sample: ObjectEntry?
         let report = try copier.copy(
             under: outermost.map { ObjectKey(bytes: $0) }.sorted().map { copier.from.appending($0) },
-            onFailure: onFailure,
+            at: source, onFailure: onFailure,
             onBatch: { versions, report in
                 sample = sample ?? versions.first { $0.entry.kind == .object }?.entry
                 try onBatch(versions.map { Version($0, keepsIDs: keepsIDs) }, report)
@@ -100,7 +102,7 @@ package struct ReplicaImport: Sendable {
         for resource in ["retention", "legal-hold"] {
             var request = S3Request("GET", version)
             request.query[resource] = ""
-            do { _ = try copier.source.send(request) } catch let failure as S3Failure
+            do { _ = try source.send(request) } catch let failure as S3Failure
                 where !failure.isTemporary
             {
                 if failure.status == 403 { return .denied }
@@ -123,7 +125,7 @@ package struct ReplicaImport: Sendable {
             let copy = entry.versionID ?? "null"
             // A version that cannot be read fails when it is copied.
             if entry.kind == .object,
-                let head = try S3Failure.ignoring(400, 403, 404, in: { try copier.source.head(entry) })
+                let head = try S3Failure.ignoring(400, 403, 404, in: { try source.head(entry) })
             {
                 let origin = head.origin
                 guard !needsOrigin || origin.map({ bucketIDs.contains($0.bucket) }) == true else {

@@ -12,6 +12,9 @@ protocol SourceStore: Sendable {
     /// The headers of a response to `HEAD`, with `x-amz-tagging-count` if the version has tags.
     func head(_ object: ObjectEntry) throws -> ObjectHead
 
+    /// The headers and the bytes at once; `nil` if that saves no request, or the object has more bytes than `limit`.
+    func smallObject(_ object: ObjectEntry, limit: Int64) throws -> (head: ObjectHead, bytes: [UInt8])?
+
     /// The parts in which it was uploaded; `nil` if they are not known.
     ///
     /// - Parameter count: their number according to the ETag.
@@ -27,6 +30,10 @@ protocol SourceStore: Sendable {
     func configuration(_ subresource: String, _ root: StaticString, of bucket: S3Location) throws -> XMLElement?
 
     func policy(of bucket: S3Location) throws -> JSONValue?
+}
+
+extension SourceStore {
+    func smallObject(_ object: ObjectEntry, limit: Int64) throws -> (head: ObjectHead, bytes: [UInt8])? { nil }
 }
 
 /// A part of a multipart upload.
@@ -60,11 +67,20 @@ protocol MinIOSource: Sendable {
 protocol StoppedMinIO: SourceStore, MinIOSource {
     /// The same as the running MinIO tells, so that one migration can use both.
     var deploymentID: String { get }
-    /// The directories that were found, each with a `.minio.sys`.
-    var drives: [String] { get }
+    /// What the owner should know, such as that a drive is missing.
+    var warnings: [String] { get }
     /// With the times of their creation.
     var buckets: [ObjectEntry] { get }
 
     /// Changes whenever a MinIO has run on the drives. Its cost does not grow with the number of objects.
     func revision() throws -> String
+
+    /// What `mc admin config set` has stored: the values of each target of each subsystem.
+    func serverConfiguration() throws -> [String: [String: [String: String]]]
+
+    /// Deletes a bucket's files. Returns the directories that stay because they hold files that are not MinIO's.
+    func remove(bucket: String) throws -> [String]
+
+    /// Deletes the users and settings, after which the drives can no longer be opened. Returns the same.
+    func removeSystemFiles() throws -> [String]
 }

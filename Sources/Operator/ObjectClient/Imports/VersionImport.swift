@@ -36,6 +36,8 @@ struct VersionImport: Sendable {
         var countsTags = false
         /// Whether the listing here lacks the version, so that its bytes will be needed.
         var isUnlisted = false
+        /// See `ImportPass.Options`.
+        var randomETags: RandomETags?
     }
 
     /// What the source says about the version. A small one comes with its bytes.
@@ -44,21 +46,21 @@ struct VersionImport: Sendable {
         var bytes: [UInt8]?
     }
 
-    /// The object is not as small as it was listed.
-    private struct TooLarge: Error {}
+    /// The bytes that arrived here are not those of the source's ETag or checksum.
+    private struct Mismatch: Error {}
 
     let entry: ObjectEntry
-    let source: S3Client
+    let source: any SourceStore
     let id: String
     let target: S3Location
     let client: S3Client
     var recovered: Recovered?
     var marked: Marked?
 
-    /// The bytes that are in memory at a time.
+    /// The bytes that are in memory at a time. Up to this size, one request reads an object's headers and bytes.
     private static let pieceSize: Int64 = 8 << 20
-    /// Up to this size, an import reads an object's headers and bytes with one request.
-    private static let smallSize: Int64 = 256 << 10
+    /// How often an object is read before a mismatch is put down to the source, and not to the network.
+    private static let maxReads = 2
     /// For an object that is too large for one request, and whose parts are not known.
     private static let partSize: Int64 = 5 << 30
 
@@ -87,11 +89,12 @@ struct VersionImport: Sendable {
             }
             return true
         }
-        var found = try state(identity)
-        let isMissing = found == "missing"
+        var found = marked?.isUnlisted == true ? "missing" : try state(identity)
+        var isMissing = found == "missing"
         if isMissing {
+            var isStored = false
             // A repeated request finds the version that the first one made.
-            func store() throws { _ = try S3Failure.ignoring(412) { try upload(original, identity) } }
+            func store() throws { isStored = try S3Failure.ignoring(412) { try upload(original, identity) } != nil }
             if let recovered,
                 let key = ReplicaImport.neededKey(head.sourceKey, predatesDefault: recovered.predatesDefault)
             {
@@ -99,7 +102,11 @@ struct VersionImport: Sendable {
             } else {
                 try store()
             }
+            // Only a lock can be missing from a version that was stored.
+            let isLocked = head.isHeld || head.response.bytes(of: "x-amz-object-lock-mode") != nil
+            if isStored, marked != nil, !isLocked { return true }
             found = try state(identity)
+            isMissing = isStored || marked == nil
         }
         guard found != "unlocked" else { throw Self.unlocked }
         guard found != "missing" else { throw CommandError("it changed while it was copied; import again") }
@@ -189,37 +196,57 @@ struct VersionImport: Sendable {
     // MARK: The bytes
 
     private func readOriginal() throws -> Original {
-        guard marked?.isUnlisted == true, entry.size <= Self.smallSize else {
-            return Original(head: try recovered?.head ?? source.head(entry))
+        if marked?.isUnlisted == true, entry.size <= Self.pieceSize,
+            let small = try source.smallObject(entry, limit: Self.pieceSize)
+        {
+            return Original(head: small.head, bytes: small.bytes)
         }
-        var head: ObjectHead?
-        var bytes: [UInt8] = []
-        do {
-            try source.read(entry) { found in
-                guard found.entry.size <= Self.smallSize else { throw TooLarge() }
-                head = found
-            } receive: {
-                bytes += $0
-            }
-        } catch is TooLarge { head = nil }
-        return try head.map { Original(head: $0, bytes: bytes) } ?? Original(head: source.head(entry))
+        return Original(head: try recovered?.head ?? source.head(entry))
     }
 
     /// Checks the bytes against the source's checksum, or its ETag if that is made of MD5s, before the version exists.
     private func upload(_ original: Original, _ identity: [HTTPField], condition: [HTTPField] = []) throws {
+        var original = original
+        let random = marked?.randomETags
+        for _ in 0..<Self.maxReads where random?.areExpected != true {
+            do { return try upload(original, identity, condition, requiresETag: true) } catch is Mismatch {
+                original.bytes = nil
+            }
+        }
+        guard random != nil else {
+            let advice = marked == nil ? "" : ". If the source's ETags are not MD5s, use `migrate --skip etags`"
+            throw CommandError("\(ContentCheck.mismatch)\(advice)")
+        }
+        do { try upload(original, identity, condition, requiresETag: false) } catch is Mismatch {
+            throw ContentCheck.mismatch
+        }
+    }
+
+    private func upload(_ original: Original, _ identity: [HTTPField], _ condition: [HTTPField], requiresETag: Bool)
+        throws
+    {
         let (head, object) = (original.head, original.head.entry)
         let mayHaveTags = marked?.countsTags != true || head.response.bytes(of: "x-amz-tagging-count") != nil
         let tags = mayHaveTags ? try source.tagQuery(of: entry) : ""
         let ciphertext = Self.ciphertext(in: head.response)
         let commit = identity + mark(tags: tags) + condition
         var headers = attributes(of: head, tags: tags) + ciphertext
-        let digest = try ciphertext.isEmpty && hasReliableETag(head) ? head.etagDigest : nil
+        let claimed = try ciphertext.isEmpty && hasReliableETag(head) ? head.etagDigest : nil
+        let digest = requiresETag ? claimed : nil
+        func compare(_ etag: String?) {
+            guard !requiresETag, claimed != nil, etag.map(ObjectEntry.unquoted) != object.etag else { return }
+            marked?.randomETags?.note()
+        }
         let stored = try storedParts(of: object)
         let known = stored?.map(\.size)
         guard ciphertext.isEmpty || known != nil || object.etag?.contains("-") != true else { throw Self.unknownParts }
         guard known != nil || object.size > Self.partSize else {
             if ciphertext.isEmpty { headers += Self.checksum(of: head) }
-            return try put(original, headers: commit + headers, md5: digest?.partCount == nil ? digest?.value : nil)
+            if let digest, digest.partCount == nil {
+                headers.append(HTTPField("Content-MD5", digest.value.base64.text))
+            }
+            let request = S3Request("PUT", target, headers: commit + headers)
+            return compare(try send(request, 0..<object.size, of: object, bytes: original.bytes))
         }
         let sizes =
             known
@@ -234,7 +261,7 @@ struct VersionImport: Sendable {
         let upload = try resumed?.upload ?? MultipartUpload.create(target, headers: identity + headers, client)
         try? record?.write(uploadID: upload.id, source: revision)
         defer { record?.remove() }
-        try upload.completeOrAbort(headers: commit) {
+        let etag = try upload.completeOrAbort(headers: commit) {
             var offset: Int64 = 0
             let parts = try sizes.enumerated().map { index, size in
                 defer { offset += size }
@@ -244,27 +271,18 @@ struct VersionImport: Sendable {
                     guard let own = stored?[index].ciphertext, !own.isEmpty else { throw Self.unknownParts }
                     request.headers = [origin] + own
                 }
-                return StoredPart(etag: try send(request, offset..<offset + size, of: object, check), crc: nil)
+                let bytes = original.bytes.map { Array($0[Int(offset)..<Int(offset + size)]) }
+                let etag = try send(request, offset..<offset + size, of: object, check, bytes: bytes)
+                return StoredPart(etag: etag, crc: nil)
             }
             let sums = parts.flatMap { ByteText.bytes(hex: ObjectEntry.unquoted($0.etag).utf8) ?? [] }
             if let digest, known != nil, digest.value.value != Checksum(.md5, of: sums).value {
-                throw ContentCheck.mismatch
+                throw Mismatch()
             }
-            guard check?.matches() ?? true else { throw ContentCheck.mismatch }
+            guard check?.matches() ?? true else { throw Mismatch() }
             return parts
         }
-    }
-
-    private func put(_ original: Original, headers: [HTTPField], md5: Checksum?) throws {
-        let object = original.head.entry
-        let check = md5.map { [HTTPField("Content-MD5", $0.base64.text)] } ?? []
-        do {
-            let request = S3Request("PUT", target, headers: headers + check)
-            try send(request, 0..<object.size, of: object, bytes: original.bytes)
-        } catch let failure as S3Failure where failure.code == "BadDigest" {
-            // Every attempt has failed, so the object is damaged. A temporary failure would end the whole import.
-            throw ContentCheck.mismatch
-        }
+        compare(etag)
     }
 
     /// False if the ETag may only look as if it were made of the bytes' MD5s.
@@ -272,7 +290,9 @@ struct VersionImport: Sendable {
         // With SSE-S3, stores differ in the ETags of multipart uploads.
         let isEncrypted = head.response.header("x-amz-server-side-encryption") != nil
         guard marked != nil, head.hasMD5ETag else { return !isEncrypted }
-        guard head.entry.size > 0, head.response.header("X-Trans-Id") != nil else { return true }
+        guard head.entry.size > 0, head.response.header("X-Trans-Id") != nil, let source = source as? S3Client else {
+            return true
+        }
         // Of Swift's large objects, a dynamic one is listed as empty, and a static one has parts.
         return try entry.size > 0 && source.head(head.entry, part: 1)?.header("x-amz-mp-parts-count") == nil
     }
@@ -291,14 +311,10 @@ struct VersionImport: Sendable {
     }
 
     /// `nil` unless it was a multipart upload, and the source tells where its parts end.
-    private func storedParts(of object: ObjectEntry) throws -> [(size: Int64, ciphertext: [HTTPField])]? {
+    private func storedParts(of object: ObjectEntry) throws -> [SourcePart]? {
         guard let count = object.etag?.split(separator: "-").dropFirst().first.flatMap({ Int($0) }),
-            1...TransferSettings.maxParts ~= count
+            1...TransferSettings.maxParts ~= count, let parts = try source.parts(of: object, count: count)
         else { return nil }
-        let parts = try (1...count).map { number -> (size: Int64, ciphertext: [HTTPField]) in
-            guard let response = try source.head(object, part: number) else { return (0, []) }
-            return (try response.header("Content-Length").map(ObjectEntry.size) ?? 0, Self.ciphertext(in: response))
-        }
         return parts.map(\.size).reduce(0, &+) == object.size ? parts : nil
     }
 
@@ -309,7 +325,7 @@ struct VersionImport: Sendable {
     }
 
     /// The header with which a Ringfort describes SSE-C bytes that it returns as they are stored.
-    private static func ciphertext(in response: HTTPClientResponse) -> [HTTPField] {
+    static func ciphertext(in response: HTTPClientResponse) -> [HTTPField] {
         response.headers.filter { $0.isNamed("x-ringfort-ciphertext") }
     }
 
@@ -317,28 +333,35 @@ struct VersionImport: Sendable {
 
     /// Returns the ETag.
     ///
-    /// - Parameter bytes: of the range, if they have been read. A retry reads them again, in case they were damaged.
+    /// - Parameter bytes: of the range, if they have been read.
     @discardableResult
     private func send(
         _ request: S3Request, _ range: Range<Int64>, of object: ObjectEntry, _ check: PartsCheck? = nil,
         bytes: [UInt8]? = nil
     ) throws -> String {
-        var unsent = bytes
-        let response = try client.send(request) {
-            if let bytes = unsent.take() {
-                marked?.progress.advance(bytes: bytes.count)
-                return .bytes(bytes)
-            }
+        func read(from offset: Int64) throws -> [UInt8] {
+            let piece = offset..<min(offset + Self.pieceSize, range.upperBound)
+            let read = try bytes ?? (piece.isEmpty ? [] : source.bytes(of: object, in: piece))
+            guard read.count == piece.count else { throw CommandError("the source has returned too few bytes") }
+            check?.update(read, at: offset)
+            marked?.progress.advance(bytes: read.count)
+            return read
+        }
+        func body() throws -> HTTPClientBody {
+            guard range.count > Self.pieceSize else { return .bytes(try read(from: range.lowerBound)) }
             var offset = range.lowerBound
             return .stream(length: Int64(range.count)) {
                 guard offset < range.upperBound else { return nil }
-                var piece: [UInt8] = []
-                try source.read(
-                    object, range: offset..<min(offset + Self.pieceSize, range.upperBound), receive: { piece += $0 })
-                check?.update(piece, at: offset)
-                marked?.progress.advance(bytes: piece.count)
+                let piece = try read(from: offset)
                 offset += Int64(piece.count)
                 return piece
+            }
+        }
+        let response = try client.retrying {
+            do { return try client.sendOnce(request, body: body()) } catch let failure as S3Failure
+                where failure.code == "BadDigest"
+            {
+                throw Mismatch()
             }
         }
         guard let etag = response.header("ETag") else { throw S3Failure.malformed("it lacks an ETag") }

@@ -23,13 +23,14 @@ struct BucketItems {
     /// `nil` for a part that is no setting of this source's buckets.
     func item(_ part: Migration.Part) throws -> MigrationItem? {
         switch part {
-        case .users, .unlistedKeys, .unmovable: return nil
+        case .users, .unlistedKeys, .unmovable, .etags, .room, .notifications: return nil
         case .dialect: return try dialect()
         case .policy: return try policy()
         case .publicAccessBlock: return try block()
-        case .quota: return try source.isMinIO ? quota() : nil
+        case .quota: return try source.minIO.map(quota)
         case .retention: return try retention()
-        case .lifecycle: return try setting(part, "lifecycle", "LifecycleConfiguration", Self.withoutTransitions)
+        case .lifecycle:
+            return try setting(part, "lifecycle", "LifecycleConfiguration") { MovableLifecycle($0).document }
         case .encryption: return try encryption()
         case .tags: return try setting(part, "tagging", "Tagging")
         case .cors: return try setting(part, "cors", "CORSConfiguration")
@@ -40,13 +41,12 @@ struct BucketItems {
     /// Names what the bucket has at the source and will lack here.
     func notes() throws -> [String] {
         func has(_ subresource: String, _ root: StaticString, _ test: (XMLElement) -> Bool) throws -> Bool {
-            let found = try S3Failure.ignoring(403) { try source.client.configuration(subresource, root, of: bucket) }
+            let found = try S3Failure.ignoring(403) { try source.store.configuration(subresource, root, of: bucket) }
             if case let document?? = found { return test(document) }
             return false
         }
         func isSet(_ document: XMLElement) -> Bool { !document.canonicalConfiguration.isEmpty }
         let features = try [
-            ("notifications", has("notification", "NotificationConfiguration", isSet)),
             ("replication rules", has("replication", "ReplicationConfiguration", isSet)),
             ("access logging", has("logging", "BucketLoggingStatus", isSet)),
             ("ACL", has("acl", "AccessControlPolicy") { $0.child("AccessControlList")?.children.count ?? 0 > 1 }),
@@ -54,12 +54,12 @@ struct BucketItems {
             (
                 "policy's Allow statements, which the account may block (if not, pass --skip public-access-block),",
                 source.isAmazon
-                    && mayBeBlockedByAccount(S3Failure.ignoring(403) { try policy(at: source.client) } ?? nil)
+                    && mayBeBlockedByAccount(S3Failure.ignoring(403) { try source.store.policy(of: bucket) } ?? nil)
             ),
             (
                 "lifecycle transitions",
                 has("lifecycle", "LifecycleConfiguration") {
-                    $0.all("Rule").flatMap(\.children).contains(where: Self.isTransition)
+                    $0.all("Rule").flatMap(\.children).contains(where: MovableLifecycle.isTransition)
                 }
             ),
             (
@@ -74,7 +74,7 @@ struct BucketItems {
 
     /// Whether only the source has object lock. If its key may not tell, the item for the retention reports that.
     func lacksLock() throws -> Bool {
-        let hasLock = try S3Failure.ignoring(403) { try Self.lock(of: bucket, at: source.client) != nil }
+        let hasLock = try S3Failure.ignoring(403) { try Self.lock(of: bucket, at: source.store) != nil }
         return try hasLock == true && Self.lock(of: bucket, at: client) == nil
     }
 
@@ -96,7 +96,7 @@ struct BucketItems {
         _ part: Migration.Part, _ subresource: String, _ root: StaticString,
         _ adapt: (XMLElement) -> XMLElement = { $0 }
     ) throws -> MigrationItem {
-        let wanted = try source.client.configuration(subresource, root, of: bucket).map(adapt)
+        let wanted = try source.store.configuration(subresource, root, of: bucket).map(adapt)
         return item(part, wanted: Self.state(wanted)) {
             try Self.state(client.configuration(subresource, root, of: bucket))
         } write: {
@@ -113,7 +113,7 @@ struct BucketItems {
     }
 
     func sourceDialect() throws -> Bucket.Dialect {
-        try source.isMinIO ? .minio : Bucket(bucket, source.client).dialect() ?? .s3
+        try source.isMinIO ? .minio : source.client.flatMap { try Bucket(bucket, $0).dialect() } ?? .s3
     }
 
     /// `nil` if the source has Amazon's, to which no bucket can be changed.
@@ -133,31 +133,31 @@ struct BucketItems {
         return item
     }
 
-    private func block(at client: S3Client) throws -> XMLElement? {
+    private func block(at client: any SourceStore) throws -> XMLElement? {
         try client.configuration("publicAccessBlock", "PublicAccessBlockConfiguration", of: bucket)
     }
 
     private func block() throws -> MigrationItem {
         let flags = try setting(.publicAccessBlock, "publicAccessBlock", "PublicAccessBlockConfiguration")
         var item = item(.publicAccessBlock, wanted: flags.wanted, read: flags.read) {
-            let opens = try restrictsPolicy(at: client) != false && restrictsPolicy(at: source.client) != true
+            let opens = try restrictsPolicy(at: client) != false && restrictsPolicy(at: source.store) != true
             if opens, case let policy = try policy(), try policy.read() != policy.wanted {
                 throw CommandError("the policy that it limits is not the source's")
             }
             try flags.write()
         }
-        item.restrictions = try block(at: source.client)?.children.compactMap(Self.state) ?? []
+        item.restrictions = try block(at: source.store)?.children.compactMap(Self.state) ?? []
         item.mayDeleteInUse = false
         return item
     }
 
     /// Whether a block keeps strangers from what the policy grants; `nil` if it cannot be read.
-    func restrictsPolicy(at client: S3Client) throws -> Bool? {
+    func restrictsPolicy(at client: any SourceStore) throws -> Bool? {
         try S3Failure.ignoring(403) { try block(at: client)?.string("RestrictPublicBuckets") == "true" }
     }
 
     private func lacksBlock() throws -> Bool {
-        guard !assumesBlock, !source.isMinIO, try restrictsPolicy(at: source.client) ?? !skipsBlock else {
+        guard !assumesBlock, !source.isMinIO, try restrictsPolicy(at: source.store) ?? !skipsBlock else {
             return false
         }
         return try !existsHere || restrictsPolicy(at: client) != true
@@ -168,14 +168,14 @@ struct BucketItems {
         guard source.isAmazon, !skipsBlock, let policy,
             (try? BucketPolicy(stored: policy.encoded, bucket: Array(bucket.bucket.utf8)))?.isPublic == true
         else { return false }
-        return try restrictsPolicy(at: source.client) != true
+        return try restrictsPolicy(at: source.store) != true
     }
 
     /// A policy can be older than the source's `BlockPublicPolicy`. The copy of that is lifted while it is written.
     private func put(policy: [UInt8]?) throws {
         do { try put("policy", policy) } catch let refusal as S3Failure where refusal.status == 403 {
             guard let present = try block(at: client), present.string("BlockPublicPolicy") == "true",
-                try Self.state(present) == Self.state(block(at: source.client))
+                try Self.state(present) == Self.state(block(at: source.store))
             else { throw refusal }
             var lifted = present
             lifted.children.removeAll { $0.has("BlockPublicPolicy") }
@@ -186,17 +186,19 @@ struct BucketItems {
         }
     }
 
-    private func policy(at client: S3Client) throws -> JSONValue? {
-        let request = S3Request("GET", bucket, query: ["policy": ""])
-        let response = try S3Failure.ignoring(400, 404, 405, 501) { try client.send(request) }
-        // A store without policies may respond with a listing.
-        guard let body = response?.body, body.first != UInt8(ascii: "<"), !body.isEmpty else { return nil }
-        return try JSONValue(parsing: body)
+    /// Names the lifecycle rules and actions that cannot be set here.
+    func lostRules() throws -> [String] {
+        let rules = try S3Failure.ignoring(403) {
+            try source.store.configuration("lifecycle", "LifecycleConfiguration", of: bucket)
+        }
+        guard case let document?? = rules else { return [] }
+        return MovableLifecycle(document).losses.map { "\($0) of the bucket \(bucket.bucket)" }
     }
 
     /// Names the points in which MinIO's policy of the bucket allows less here.
     func changedMeanings() throws -> [String] {
-        guard source.isMinIO, let policy = try S3Failure.ignoring(403, in: { try policy(at: source.client) }) ?? nil
+        guard source.isMinIO,
+            let policy = try S3Failure.ignoring(403, in: { try source.store.policy(of: bucket) }) ?? nil
         else { return [] }
         return MinIOPolicy.differences(in: policy.encoded, ofUser: false).map {
             "the meaning of the policy of the bucket \(bucket.bucket): \($0)"
@@ -204,19 +206,18 @@ struct BucketItems {
     }
 
     private func policy() throws -> MigrationItem {
-        let read = policy(at:)
-        let wanted = try read(source.client).flatMap { policy -> JSONValue? in
+        let wanted = try source.store.policy(of: bucket).flatMap { policy -> JSONValue? in
             guard source.isMinIO else {
                 return try lacksBlock() || mayBeBlockedByAccount(policy)
                     ? PolicyStatements(policy: policy).denying : policy
             }
             let fidelity: MinIOPolicy.Fidelity =
-                try Bucket(bucket, source.client).versioning() == .off ? .anonymous : .withVersions
+                try source.versioning(of: bucket) == .off ? .anonymous : .withVersions
             return try JSONValue(
                 parsing: MinIOPolicy.translate(bucketPolicy: policy.encoded, account: account, fidelity))
         }
         var policy = item(.policy, wanted: wanted?.canonicalPolicy) {
-            try read(client)?.canonicalPolicy
+            try client.policy(of: bucket)?.canonicalPolicy
         } write: {
             try put(policy: wanted?.encoded)
         }
@@ -224,19 +225,20 @@ struct BucketItems {
         policy.restrictions = statements?.denials ?? []
         // Otherwise access that was revoked at the source would remain here.
         policy.mayUpdateInUse = {
-            try read(client).flatMap { statements?.allowsNoMore(than: PolicyStatements(policy: $0)) } ?? false
+            try client.policy(of: bucket).flatMap { statements?.allowsNoMore(than: PolicyStatements(policy: $0)) }
+                ?? false
         }
         return policy
     }
 
-    private func quota() throws -> MigrationItem {
+    private func quota(at minIO: any MinIOSource) throws -> MigrationItem {
         func access() throws -> BucketQuota {
             guard let access = try BucketQuota(of: Bucket(bucket, client)) else {
                 throw CommandError("only --data or a login can set a quota")
             }
             return access
         }
-        let quota = try MinIOAdmin(source.client).read("get-bucket-quota", ["bucket": bucket.bucket])
+        let quota = try minIO.quota(of: bucket)
         let wanted = [quota?["size"]?.integer, quota?["quota"]?.integer].compactMap { $0 }.first { $0 > 0 }
         return item(.quota, wanted: wanted.map { String($0) }) {
             try access().usage()?.maxBytes.map { String($0) }
@@ -246,7 +248,7 @@ struct BucketItems {
     }
 
     private func retention() throws -> MigrationItem {
-        let wanted = try Self.lock(of: bucket, at: source.client)?.child("Rule")
+        let wanted = try Self.lock(of: bucket, at: source.store)?.child("Rule")
         return item(.retention, wanted: Self.state(wanted)) {
             try Self.state(Self.lock(of: bucket, at: client)?.child("Rule"))
         } write: {
@@ -254,7 +256,7 @@ struct BucketItems {
         }
     }
 
-    private static func lock(of bucket: S3Location, at client: S3Client) throws -> XMLElement? {
+    private static func lock(of bucket: S3Location, at client: any SourceStore) throws -> XMLElement? {
         let document = try client.configuration("object-lock", "ObjectLockConfiguration", of: bucket)
         return document?.string("ObjectLockEnabled") == "Enabled" ? document : nil
     }
@@ -269,21 +271,6 @@ struct BucketItems {
     }
 
     // MARK: Adapting
-
-    private static func isTransition(_ element: XMLElement) -> Bool {
-        element.has("Transition") || element.has("NoncurrentVersionTransition")
-    }
-
-    /// The source's tiers and storage classes do not exist here. A rule that does nothing else is left out.
-    static func withoutTransitions(_ document: XMLElement) -> XMLElement {
-        var adapted = document
-        adapted.children = document.all("Rule").compactMap { rule in
-            var kept = rule
-            kept.children.removeAll(where: isTransition)
-            return kept.hasLifecycleAction ? kept : nil
-        }
-        return adapted
-    }
 
     private static func withKeyNames(_ element: XMLElement) -> XMLElement {
         var adapted = element

@@ -11,13 +11,18 @@ struct IdentityItems {
     /// The root user's key, unless the store here has it already.
     private var root: (accessKey: String, key: MinIOIdentities.Key)?
 
+    private let knowsRoot: Bool
+
     private static let rootKind = "root key"
 
-    init(_ identities: MinIOIdentities, from source: S3Endpoint, to client: S3Client, record: MigrationRecord) throws {
+    /// - Parameter source: the key with which the identities were read.
+    init(_ identities: MinIOIdentities, key source: Migration.Key?, to client: S3Client, record: MigrationRecord) throws
+    {
         self.identities = identities
         self.record = record
         admin = MinIOAdmin(client)
-        guard identities.isByRoot else { return }
+        knowsRoot = identities.isByRoot && source != nil
+        guard knowsRoot, let source else { return }
         let isRecorded = record.entries["\(Self.rootKind) \(source.accessKey)"] != nil
         guard try isRecorded || !signsIn(source.accessKey, source.secretKey) else { return }
         root = (source.accessKey, MinIOIdentities.Key(parent: nil, secret: source.secretKey))
@@ -29,7 +34,7 @@ struct IdentityItems {
     /// In the order in which they are written. Each list needs only earlier ones.
     var phases: [[MigrationItem]] {
         let oldKeys = deleted("key", Array(identities.keys.keys) + identities.orphanKeys).map { key("key", $0, nil) }
-        let oldRoots = identities.isByRoot ? deleted(Self.rootKind, root.map { [$0.accessKey] } ?? []) : []
+        let oldRoots = knowsRoot ? deleted(Self.rootKind, root.map { [$0.accessKey] } ?? []) : []
         let rootKey = root.map { [key(Self.rootKind, $0.accessKey, $0.key)] } ?? []
         let policies = Array(identities.policies.keys) + identities.builtInPolicies.keys
         return [
@@ -50,7 +55,9 @@ struct IdentityItems {
 
     private func deleted(_ kind: String, _ present: some Sequence<String>) -> [String] {
         let present = Set(present)
-        return record.names(after: kind + " ").filter { !present.contains($0) }
+        return record.names(after: kind + " ").filter {
+            !present.contains($0) && identities.unreadable["\(kind) \($0)"] == nil
+        }
     }
 
     // MARK: Policies and groups

@@ -1,4 +1,3 @@
-import HTTPClient
 import LocalNode
 
 /// Brings items up to date and records that. In a dry run it reports what it would change.
@@ -15,7 +14,7 @@ struct ItemSync {
         self.isDryRun = isDryRun
     }
 
-    /// An item can need only those of an earlier call. Throws if the store here is unreachable.
+    /// An item can need only those of an earlier call. Throws if the store here is unreachable or out of order.
     ///
     /// - Parameter objection: says why an item may not be written. Those of an earlier run may still be deleted
     ///   or updated if they say so.
@@ -33,7 +32,7 @@ struct ItemSync {
                 } else {
                     due.append((item, exists))
                 }
-            } catch  where !(error is HTTPClientError) {
+            } catch  where !error.isOutage {
                 report(.failed, item, "\(error)", onFinding)
             }
         }
@@ -74,7 +73,7 @@ struct ItemSync {
             guard (found == nil) == (item.wanted == nil) else { throw CommandError("the change had no effect") }
             record.entries[item.name] = item.wanted == nil ? nil : item.entry(found: found)
             count(item)
-        } catch  where !(error is HTTPClientError) {
+        } catch  where !error.isOutage {
             report(.failed, item, "\(error)", onFinding)
             // It is tried again, unless somebody else takes care of it.
             if case .success(let found) = Result(catching: item.read) {

@@ -11,27 +11,44 @@ package struct Migration {
     package enum Part: String, CaseIterable, Sendable {
         case users, policy, lifecycle, retention, encryption, tags, cors, website, quota
         case publicAccessBlock = "public-access-block"
-        case dialect
+        case dialect, notifications
         /// The keys that MinIO has and does not list.
         case unlistedKeys = "unlisted-keys"
         /// What the source has and no migration moves, such as notifications.
         case unmovable
+        /// The refusal of an object whose ETag looks like an MD5 and is not that of its bytes.
+        case etags
+        /// The check that the objects fit.
+        case room
+
+        /// Whether skipping it leaves something of the source behind.
+        var isContent: Bool { ![.unmovable, .etags, .room].contains(self) }
     }
+
+    package typealias Key = (accessKey: String, secretKey: String)
 
     /// The user's choices.
     package struct Options {
         package var objects = ImportPass.Options()
         /// All of them if this is empty.
         package var buckets: [S3Location] = []
+        package var skippedBuckets: Set<S3Location> = []
         package var skipped: Set<Part> = []
         /// The buckets that get the source's settings even where those act on the objects of others.
         package var adopted: Set<S3Location> = []
         package var recordPath: String?
         /// Directories with MinIO's data, in which to look for keys that it does not list.
         package var sourceDrives: [String] = []
+        /// That of the root user of a stopped MinIO, whose drives do not have it.
+        package var rootKey: Key?
+        /// How many bytes of objects the store here can take, if that is known.
+        package var freeBytes: Int64?
 
         package init() {}
     }
+
+    /// An estimate of what a version takes here besides its bytes.
+    private static let bytesPerVersion: Int64 = 1024
 
     private let source: ImportSource
     private let client: S3Client
@@ -51,6 +68,9 @@ package struct Migration {
     private var withUnlistedVersions: Set<String> = []
     /// How many versions others have written in each bucket, as of its last pass.
     private var foreignVersions: [S3Location: Int] = [:]
+    /// The bytes that each bucket has yet to get, where they have been measured.
+    private var dueBytes: [S3Location: Int64] = [:]
+    private let randomETags = RandomETags()
     private var isComparing = false
 
     private var isDryRun: Bool { options.objects.isDryRun }
@@ -61,12 +81,18 @@ package struct Migration {
         guard other.endpoint.url != client.endpoint.url else {
             throw CommandError("the source is the destination itself")
         }
+        let source: ImportSource
+        do { source = try ImportSource(other) } catch { throw CommandError("the source cannot be read: \(error)") }
+        try self.init(from: source, to: client, options: options, progress: progress)
+    }
+
+    init(from source: ImportSource, to client: S3Client, options: Options, progress: ImportProgress) throws {
         let listing = try client.send(S3Request("GET", nil))
         guard listing.header("X-Trans-Id") != nil,
             let account = S3ResponseBody(listing.body).root?.child("Owner")?.value(of: "ID")
         else { throw ImportPass.unsuitableTarget }
         self.account = account
-        do { source = try ImportSource(other) } catch { throw CommandError("the source cannot be read: \(error)") }
+        self.source = source
         self.client = client
         self.options = options
         self.progress = progress
@@ -79,6 +105,7 @@ package struct Migration {
         if !record.buckets.isEmpty, !record.buckets.keys.contains(where: { here.contains(S3Location(bucket: $0)) }) {
             record.entries = [:]
             record.buckets = [:]
+            record.freed = []
         }
     }
 
@@ -90,6 +117,7 @@ package struct Migration {
             throw CommandError("--adopt names \(stray.bucket), which is neither here nor among the buckets to move")
         }
         report.buckets = buckets.count
+        if !isDryRun { try requireRoom(for: buckets) }
         try forEach(buckets, "Copying") { migration, bucket in
             try migration.prepare(bucket)
             try migration.copyObjects(of: bucket)
@@ -99,7 +127,13 @@ package struct Migration {
         try forEach(buckets, "Configuring") { try $0.configure($1) }
         if !isDryRun { try compareObjects() }
         try forEach(buckets, "Configuring") { try $0.sync([.lifecycle], of: $1) }
-        guard !isDryRun else { return try finish() }
+        if moves(.notifications) { try moveNotifications(of: buckets) }
+        guard !isDryRun else {
+            if let lack = lackOfRoom(for: report.objects) {
+                note(ImportFinding(kind: .failed, name: "room", reason: lack))
+            }
+            return try finish()
+        }
         try forEach(buckets.filter(suspended.contains), "Configuring") { migration, bucket in
             try Bucket(bucket, migration.client).setVersioning(false)
             migration.record.entries[Self.versioningEntry(of: bucket)] = nil
@@ -108,14 +142,15 @@ package struct Migration {
         isComparing = true
         try forEach(buckets, "Comparing") { try $0.sync(Part.allCases, of: $1) }
         try moveIdentities()
+        report.verifiedBuckets = Set(buckets.map(\.bucket)).subtracting(report.incompleteBuckets)
         return try finish()
     }
 
     /// Adds what clients would miss although the run has written all that it meant to.
     private mutating func finish() throws -> MigrationReport {
-        if source.isMinIO, moves(.unlistedKeys), !listedKeys.isEmpty {
+        if source.isMinIO, let live = source.client, moves(.unlistedKeys), !listedKeys.isEmpty {
             progress.begin("Comparing MinIO's counts")
-            let counts = MinIOCounts(admin: MinIOAdmin(source.client), listed: listedKeys)
+            let counts = MinIOCounts(admin: MinIOAdmin(live), listed: listedKeys)
             let waits = !isDryRun && report.failures.count + report.differences.count == 0
             for finding in try counts.differences(waits: waits) { report.differences.add(finding) }
             let buckets = listedKeys.keys.sorted().abridged
@@ -131,22 +166,40 @@ package struct Migration {
             report.unchecked.append(
                 "quotas, limits, the ACLs of objects, and the public access block of the whole account")
         }
+        if randomETags.count > 0 {
+            report.unchecked.append(
+                "the bytes of \(randomETags.count) version(s) whose ETags at the source are not MD5s, and have changed")
+        }
         report.acceptsNotMoved = !moves(.unmovable)
-        let skipped = Part.allCases.filter { options.skipped.contains($0) && $0 != .unmovable }.map(\.rawValue)
+        let skipped = Part.allCases.filter { options.skipped.contains($0) && $0.isContent }.map(\.rawValue)
         if !skipped.isEmpty { report.unchecked.append("what was skipped (\(skipped.joined(separator: ", ")))") }
+        report.coversServer = skipped.isEmpty && options.buckets.isEmpty
+        if !options.skippedBuckets.isEmpty {
+            report.unchecked.append("the skipped buckets (\(options.skippedBuckets.map(\.bucket).abridged))")
+        }
         if !options.buckets.isEmpty { report.unchecked.append("other buckets, users and keys") }
         if !options.objects.checksAttributes { report.unchecked.append("the tags and locks of objects that were here") }
         return report
     }
 
     private func sourceBuckets(_ source: ImportSource) throws -> [S3Location] {
-        guard options.buckets.isEmpty else { return options.buckets }
+        guard options.buckets.isEmpty else {
+            if source.client == nil, let absent = try options.buckets.first(where: { try !source.has($0) }) {
+                throw CommandError("the drives have no bucket \(absent.bucket)")
+            }
+            return options.buckets
+        }
         guard let buckets = source.buckets else {
             throw CommandError(
                 "the source does not list its buckets. Check its keys, and that the address is that of S3 and not of "
                     + "the console. If the key may not list buckets, name them with --bucket.")
         }
-        return buckets.map(\.location)
+        return buckets.map(\.location).filter { !options.skippedBuckets.contains($0) }
+    }
+
+    /// Whether an error ends the run. With drives as the source, any outage is one of the store here.
+    private func endsRun(_ error: any Error) -> Bool {
+        error.isOutage && (source.client == nil || error is HTTPClientError)
     }
 
     /// Goes on after the failure of one bucket, unless a store is unreachable.
@@ -154,10 +207,14 @@ package struct Migration {
         _ buckets: [S3Location], _ activity: String, _ body: (inout Migration, S3Location) throws -> Void
     ) throws {
         for (index, bucket) in buckets.enumerated() where !abandoned.contains(bucket) {
-            progress.begin("\(activity) \(bucket.bucket) (\(index + 1) of \(buckets.count))")
-            do { try body(&self, bucket) } catch  where !(error is HTTPClientError) {
+            progress.begin("\(activity) \(bucket.bucket) (\(index + 1) of \(buckets.count))", total: dueBytes[bucket])
+            let findings = report.failures.count + report.differences.count
+            do { try body(&self, bucket) } catch  where !endsRun(error) {
                 abandoned.insert(bucket)
                 note(ImportFinding(kind: .failed, name: "\(bucket)", reason: "\(error)"))
+            }
+            if report.failures.count + report.differences.count > findings {
+                report.incompleteBuckets.insert(bucket.bucket)
             }
         }
     }
@@ -171,18 +228,51 @@ package struct Migration {
         }
     }
 
+    // MARK: Room
+
+    /// A running source's bucket is measured only before its first copy, so that the last run stays short.
+    private mutating func requireRoom(for buckets: [S3Location]) throws {
+        guard options.freeBytes != nil, moves(.room) else { return }
+        var due = ImportTotals()
+        for bucket in buckets where source.client == nil || record.buckets[bucket.bucket] == nil {
+            progress.begin("Measuring \(bucket.bucket)")
+            // The copy names a bucket that cannot be read.
+            do {
+                let totals = try survey(bucket)
+                dueBytes[bucket] = totals.bytes
+                due.add(totals)
+            } catch  where !endsRun(error) {}
+        }
+        if let lack = lackOfRoom(for: due) { throw CommandError("nothing was copied: \(lack)") }
+    }
+
+    private func lackOfRoom(for due: ImportTotals) -> String? {
+        let needed = due.bytes &+ Int64(due.imported) * Self.bytesPerVersion
+        guard let free = options.freeBytes, moves(.room), needed > free else { return nil }
+        let inSteps = source.client == nil ? "move a few buckets at a time with --bucket and --delete-source, " : ""
+        return "the objects need about \(readableSize(needed)), and the store has room for \(readableSize(free)). "
+            + "Add disks, \(inSteps)or pass --skip room."
+    }
+
+    /// Counts what a copy would do, from the listings.
+    private mutating func survey(_ bucket: S3Location) throws -> ImportTotals {
+        var objects = options.objects
+        objects.isDryRun = true
+        objects.checksAttributes = false
+        return try walk(bucket, objects) { _, _ in }
+    }
+
     // MARK: Buckets
 
     /// Creates the bucket with what its objects need: versioning, object lock and encryption.
     private mutating func prepare(_ bucket: S3Location) throws {
-        let versioning = try Bucket(bucket, source.client).versioning()
-        let here = Bucket(bucket, client)
+        let versioning = try source.versioning(of: bucket)
         let isNew = !bucketsHere.contains(bucket)
         if isNew {
             if isDryRun {
                 note(ImportFinding(kind: .missing, name: "\(bucket)"))
             } else {
-                try here.create(dialect: dialect(of: bucket))
+                try create(bucket)
             }
             if !isDryRun { bucketsHere.insert(bucket) }
             report.itemsWritten += 1
@@ -201,8 +291,18 @@ package struct Migration {
         try sync([.dialect, .encryption], of: bucket)
     }
 
-    private func dialect(of bucket: S3Location) throws -> Bucket.Dialect? {
-        try moves(.dialect) ? items(of: bucket).sourceDialect() : nil
+    private func create(_ bucket: S3Location) throws {
+        // With this header the store takes the names that it reserves, such as `info`.
+        var headers = [HTTPField(ImportMark.header, "true")]
+        if moves(.dialect) { headers.append(try items(of: bucket).sourceDialect().header) }
+        let region = try source.region(of: bucket) ?? client.endpoint.region
+        do { try Bucket(bucket, client).create(in: region, headers: headers) } catch let failure as S3Failure
+            where ["InvalidBucketName", "BucketAlreadyExists"].contains(failure.code)
+        {
+            throw CommandError(
+                "\(failure). Copy it from the running source under another name with `ringfort bucket import NAME "
+                    + "--from-profile SOURCE --from-bucket \(bucket.bucket)`, and pass --skip-bucket \(bucket.bucket).")
+        }
     }
 
     /// Users may have access already, so no object is copied without the settings that protect it.
@@ -261,11 +361,7 @@ package struct Migration {
     /// Why the bucket may get no setting: each would also act on the objects that others have written there.
     private mutating func objection(to bucket: S3Location) throws -> String? {
         guard !options.adopted.contains(bucket) else { return nil }
-        if foreignVersions[bucket] == nil {
-            var objects = options.objects
-            (objects.isDryRun, objects.checksAttributes) = (true, false)
-            _ = try walk(bucket, objects) { _, _ in }
-        }
+        if foreignVersions[bucket] == nil { _ = try survey(bucket) }
         guard let count = foreignVersions[bucket], count > 0 else { return nil }
         return Self.heldBack(bucket, "the bucket has \(count) version(s) that this migration has not written")
     }
@@ -290,6 +386,8 @@ package struct Migration {
         var objects = options.objects
         objects.deletes = true
         objects.isDryRun = !writes
+        objects.ignoresLeftovers = record.freed.contains(bucket.bucket)
+        if source.isMinIO || !moves(.etags) { objects.randomETags = randomETags }
         if isComparing {
             objects.checksAttributes = false
             objects.maxDeletions = .max
@@ -298,7 +396,7 @@ package struct Migration {
             try existsThere && !options.sourceDrives.isEmpty
             ? MinIODrives(options.sourceDrives, bucket: bucket.bucket) : nil
         objects.unlisted = drives?.unlisted.sorted() ?? []
-        if try !objects.unlisted.isEmpty && Bucket(bucket, source.client).versioning() != .off {
+        if try !objects.unlisted.isEmpty && source.versioning(of: bucket) != .off {
             withUnlistedVersions.insert(bucket.bucket)
         }
         let totals = try walk(bucket, objects, existsThere: existsThere) { migration, finding in
@@ -319,7 +417,7 @@ package struct Migration {
     private mutating func compareObjects() throws {
         isComparing = true
         defer { isComparing = false }
-        let buckets = try sourceBuckets(ImportSource(source.client))
+        let buckets = try sourceBuckets(source.client.map(ImportSource.init) ?? source)
         for bucket in buckets where !bucketsHere.contains(bucket) || abandoned.contains(bucket) {
             note(ImportFinding(kind: bucketsHere.contains(bucket) ? .outdated : .missing, name: "\(bucket)"))
         }
@@ -331,15 +429,12 @@ package struct Migration {
     private mutating func deleteBuckets(besides present: [S3Location]) throws {
         guard options.buckets.isEmpty else { return }
         let gone = record.buckets.keys.sorted().map { S3Location(bucket: $0) }
-            .filter { bucketsHere.contains($0) && !present.contains($0) }
+            .filter { bucketsHere.contains($0) && !present.contains($0) && !record.freed.contains($0.bucket) }
         try forEach(gone, "Deleting") { migration, bucket in try migration.delete(bucket, hasOthers: !present.isEmpty) }
     }
 
     private mutating func delete(_ bucket: S3Location, hasOthers: Bool) throws {
-        // A key with fewer rights lists fewer buckets.
-        guard try S3Failure.ignoring(404, in: { try source.client.send(S3Request("HEAD", bucket)) }) == nil else {
-            return
-        }
+        guard try !options.skippedBuckets.contains(bucket) && !source.has(bucket) else { return }
         guard hasOthers || options.objects.maxDeletions != nil else {
             throw CommandError(
                 "it was not deleted, because the source has no buckets. If that is right, pass --max-delete.")
@@ -378,7 +473,7 @@ package struct Migration {
         for part in parts where moves(part) {
             do {
                 if let item = try items(of: bucket).item(part) { found.append(item) }
-            } catch  where !(error is HTTPClientError) {
+            } catch  where !endsRun(error) {
                 let reason =
                     "it cannot be read at the source: \(error). To do without it, pass --skip \(part.rawValue)."
                 note(ImportFinding(kind: .failed, name: BucketItems.name(part, of: bucket), reason: reason))
@@ -390,10 +485,29 @@ package struct Migration {
     /// A public access block comes before the policy that it limits, and goes after it.
     private mutating func configure(_ bucket: S3Location) throws {
         let settings = Part.allCases.filter { ![.dialect, .encryption, .lifecycle, .publicAccessBlock].contains($0) }
-        let hasBlock = try moves(.publicAccessBlock) && items(of: bucket).restrictsPolicy(at: source.client) == true
+        let hasBlock = try moves(.publicAccessBlock) && items(of: bucket).restrictsPolicy(at: source.store) == true
         try sync(hasBlock ? [.publicAccessBlock] : settings, of: bucket)
         try sync(hasBlock ? settings : [.publicAccessBlock], of: bucket)
         report.notMoved += try items(of: bucket).notes() + (moves(.policy) ? items(of: bucket).changedMeanings() : [])
+        if moves(.lifecycle) { report.notMoved += try items(of: bucket).lostRules() }
+    }
+
+    /// They come after the objects, which would otherwise be announced as new.
+    private mutating func moveNotifications(of buckets: [S3Location]) throws {
+        let move = NotificationMove(client: client, record: record, isDryRun: isDryRun)
+        let volume = source.store as? any StoppedMinIO
+        do { report.notMoved += try volume.map(move.moveTargets) ?? [] } catch  where !endsRun(error) {
+            note(ImportFinding(kind: .failed, name: "notification targets", reason: "\(error)"))
+        }
+        try forEach(buckets, "Configuring") { migration, bucket in
+            let found = try S3Failure.ignoring(403) {
+                try migration.source.store.configuration("notification", "NotificationConfiguration", of: bucket)
+            }
+            guard case let rules?? = found, !rules.canonicalConfiguration.isEmpty else { return }
+            let isMovable = try volume != nil && migration.objection(to: bucket) == nil
+            migration.report.notMoved +=
+                isMovable ? try move.moveRules(rules, of: bucket) : ["the notifications of the bucket \(bucket.bucket)"]
+        }
     }
 
     /// MinIO has no public access blocks, and without the policy there is nothing to block.
@@ -413,19 +527,18 @@ package struct Migration {
 
     private mutating func moveIdentities() throws {
         guard options.buckets.isEmpty, !options.skipped.contains(.users) else { return }
-        guard source.isMinIO else {
+        guard let minIO = source.minIO else {
             if !isComparing { report.unchecked.append("users and keys, which only a MinIO gives out") }
             return
         }
         progress.begin("Users")
         do {
-            let admin = MinIOAdmin(source.client)
-            let (archive, endpoint) = (try ZipArchive(admin.send("GET", "export-iam")), source.client.endpoint)
-            let identities = try MinIOIdentities(
-                exportedBy: endpoint.sessionToken == nil ? endpoint.accessKey : nil, now: .now,
-                describe: { try admin.readIfAvailable("info-service-account", ["accessKey": $0], isSealed: true) },
-                file: archive.file)
-            let items = try IdentityItems(identities, from: endpoint, to: client, record: record)
+            let identities = try minIO.identities()
+            let key = source.client.map { ($0.endpoint.accessKey, $0.endpoint.secretKey) } ?? options.rootKey
+            let items = try IdentityItems(identities, key: key, to: client, record: record)
+            for (name, reason) in identities.unreadable.sorted(by: <) {
+                note(ImportFinding(kind: .failed, name: name, reason: reason))
+            }
             let lost = items.deletedUsers.count
             guard !identities.users.isEmpty || lost <= options.objects.maxDeletions ?? 1 else {
                 throw CommandError("the source has no users. If that is right, pass --max-delete \(lost)")
@@ -440,8 +553,8 @@ package struct Migration {
             }
             guard !isComparing else { return }
             report.foreignUsers = try items.foreignUsers()
-            report.notMoved += identities.notes + identities.changedMeanings + (try Self.serverNotes(admin))
-        } catch  where !(error is HTTPClientError) {
+            report.notMoved += identities.notes + identities.changedMeanings + (try minIO.serverNotes())
+        } catch  where !endsRun(error) {
             let isRefused = (error as? MinIOAdmin.Failure)?.status == 403
             let reason =
                 "\(error)" + (isRefused ? " (Use an administrator's key at both stores, or --skip users.)" : "")
@@ -452,23 +565,9 @@ package struct Migration {
     /// The buckets here that may hold objects of others, and that the user has not adopted.
     private func bucketsInUse() -> [S3Location] {
         bucketsHere.subtracting(options.adopted).sorted { $0.bucket < $1.bucket }.filter { bucket in
-            foreignVersions[bucket].map { $0 > 0 } ?? (try? client.hasVersions(in: bucket)) ?? true
+            if let count = foreignVersions[bucket] { return count > 0 }
+            let isMoved = record.freed.contains(bucket.bucket) && record.buckets[bucket.bucket] == true
+            return !isMoved && (try? client.hasVersions(in: bucket)) != false
         }
-    }
-
-    /// Names what the server itself is configured with.
-    private static func serverNotes(_ admin: MinIOAdmin) throws -> [String] {
-        func read(_ route: String, isSealed: Bool = false) throws -> JSONValue? {
-            try admin.readIfAvailable(route, isSealed: isSealed)
-        }
-        func hasProvider(_ type: String) throws -> Bool {
-            try read("idp-config/" + type, isSealed: true)?.array?.contains { $0["enabled"] == .bool(true) } == true
-        }
-        let features = try [
-            ("the sign-in through LDAP", hasProvider("ldap")), ("the sign-in through OpenID", hasProvider("openid")),
-            ("remote tiers", read("tier")?.array?.isEmpty == false),
-            ("site replication", read("site-replication/info")?["enabled"] == .bool(true)),
-        ]
-        return features.filter(\.1).map(\.0)
     }
 }

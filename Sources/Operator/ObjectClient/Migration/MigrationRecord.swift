@@ -18,11 +18,14 @@ final class MigrationRecord {
         let source: String
         let items: [String: [String]]
         let buckets: [String: Bool]
+        let freed: [String]?
     }
 
     var entries: [String: Entry] = [:]
     /// The buckets that were filled, and whether the migration created them.
     var buckets: [String: Bool] = [:]
+    /// The buckets whose files were deleted at the source because they are here. Their copies stay.
+    var freed: Set<String> = []
     let path: String
     /// `nil` in a dry run, which saves nothing.
     private let lock: OpenFile?
@@ -54,6 +57,7 @@ final class MigrationRecord {
             return Entry(source: digests[0], target: digests[1])
         }
         buckets = saved.buckets
+        freed = Set(saved.freed ?? [])
     }
 
     private static func lock(_ path: String) throws -> OpenFile {
@@ -70,7 +74,9 @@ final class MigrationRecord {
 
     func save() throws {
         guard lock != nil else { return }
-        let contents = Contents(source: source, items: entries.mapValues { [$0.source, $0.target] }, buckets: buckets)
+        let contents = Contents(
+            source: source, items: entries.mapValues { [$0.source, $0.target] }, buckets: buckets,
+            freed: freed.isEmpty ? nil : freed.sorted())
         let bytes = JSONFile(path, version: Self.version).encode(contents)
         try AtomicFile.update(bytes, at: path, mode: 0o600, usesReserve: false)
     }

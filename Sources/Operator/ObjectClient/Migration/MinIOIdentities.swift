@@ -31,6 +31,8 @@ struct MinIOIdentities {
     private(set) var keys: [String: Key] = [:]
     /// The keys that cannot be moved, because their user is unknown.
     private(set) var orphanKeys: [String] = []
+    /// Why users and keys are left out, by the names of their items, such as `user ann`.
+    private(set) var unreadable: [String: String] = [:]
     /// Whether the export was made with the root user's key, which is not in it.
     private(set) var isByRoot = false
     private(set) var notes: [String] = []
@@ -83,25 +85,36 @@ struct MinIOIdentities {
             return Dictionary(lists) { _, later in later }
         }
         let ofUsers = try attached("user_mappings")
-        for user in try members("users") {
-            guard let secret = user.value["secretKey"]?.string else { throw Self.noSecret(user.name) }
+        let listed = try members("users")
+        for user in listed {
+            guard let secret = user.value["secretKey"]?.string else {
+                unreadable["user \(user.name)"] = Self.noSecret
+                continue
+            }
             let isEnabled = user.value["status"]?.string == "enabled"
             users[user.name] = User(secret: secret, isEnabled: isEnabled, policies: ofUsers[user.name] ?? [])
         }
         let ofGroups = try attached("group_mappings")
         for group in try members("groups") { add(group, policies: ofGroups[group.name] ?? []) }
         let accounts = try members("svcaccts")
-        isByRoot = accessKey.map { key in users[key] == nil && !accounts.contains { $0.name == key } } ?? false
-        for account in accounts { try add(account, root: isByRoot ? accessKey : nil, now: now, describe) }
+        isByRoot = accessKey.map { key in !(listed + accounts).contains { $0.name == key } } ?? false
+        for account in accounts {
+            do { try add(account, root: isByRoot ? accessKey : nil, now: now, describe) } catch let error
+                as CommandError
+            {
+                unreadable["key \(account.name)"] = "\(error)"
+            }
+        }
         let external =
-            try ofUsers.keys.filter { users[$0] == nil } + ofGroups.keys.filter { groups[$0] == nil }
+            try ofUsers.keys.filter { users[$0] == nil && unreadable["user \($0)"] == nil }
+            + ofGroups.keys.filter { groups[$0] == nil }
             + (file("iam-assets/stsuser_mappings.json") == nil ? [] : members("stsuser_mappings").map(\.name))
         if !external.isEmpty { notes.append("the policies of LDAP or OpenID users and groups: \(external.abridged)") }
         if !orphanKeys.isEmpty {
             let owners = isByRoot ? "LDAP or OpenID users" : "the root user, or of LDAP or OpenID users"
             notes.append("access keys of \(owners): \(orphanKeys.abridged)")
         }
-        if !isByRoot { notes.append("the root user's key, because the source was read with another one") }
+        if !isByRoot { notes.append("the root user's key, because the source was read without it") }
     }
 
     /// MinIO refuses the members of a disabled group everything, also what their own policies allow.
@@ -120,10 +133,10 @@ struct MinIOIdentities {
         _ account: JSONMember, root: String?, now: ObjectTime, _ describe: (String) throws -> JSONValue?
     ) throws {
         let fields = account.value
-        guard let parent = fields["parent"]?.string, users[parent] != nil || parent == root else {
-            return orphanKeys.append(account.name)
-        }
-        guard let secret = fields["secretKey"]?.string else { throw Self.noSecret(account.name) }
+        guard let parent = fields["parent"]?.string else { throw CommandError(Self.noSecret) }
+        guard unreadable["user \(parent)"] == nil else { throw CommandError("it needs the user \(parent)") }
+        guard users[parent] != nil || parent == root else { return orphanKeys.append(account.name) }
+        guard let secret = fields["secretKey"]?.string else { throw CommandError(Self.noSecret) }
         // Before April 2024, MinIO's export lacked the expiry.
         guard let details = try fields["expiration"] == nil ? describe(account.name) : fields else {
             return notes.append("the access key \(account.name), whose expiry MinIO does not tell")
@@ -131,7 +144,7 @@ struct MinIOIdentities {
         // Taken for absent, a status or an expiry of the wrong type would leave the key working.
         struct Limits: Decodable { let status, expiration: String? }
         do { for source in [fields, details] { _ = try source.read(as: Limits.self) } } catch {
-            throw CommandError("MinIO's IAM export has an invalid access key \(account.name): \(error)")
+            throw CommandError("MinIO's record of it is invalid: \(error)")
         }
         let expiration = Self.expiration(in: details)
         if let expiration, expiration <= now { return }
@@ -170,9 +183,7 @@ struct MinIOIdentities {
         return actions.subtracting(idleActions) == expected
     }
 
-    private static func noSecret(_ name: String) -> any Error {
-        CommandError("MinIO's IAM export has no secret for \(name)")
-    }
+    private static let noSecret = "MinIO's record of it is incomplete"
 }
 
 extension JSONValue? {

@@ -66,7 +66,7 @@ extension S3Client {
             let isWhole = range == nil && offset == 0
             request.headers =
                 isWhole
-                ? checksumMode : [HTTPField("Range", "bytes=\(offset)-\(end - 1)")] + object.condition("If-Match")
+                ? checksumMode : [HTTPField("Range", "bytes=\(offset)-\(end - 1)")] + object.sameContent
             var isFirst = true
             try stream(request) { response, chunk in
                 if isFirst, isWhole {
@@ -84,7 +84,9 @@ extension S3Client {
             guard offset == end else { throw HTTPClientError(.interrupted, "the response ended early") }
         }
         try downloadChecksums.attempt { asksForChecksum in
-            try retrying(exceptAfter: finalStatus) { try readRest(asksForChecksum ? Self.checksumMode : []) }
+            try retrying(about: object.location, exceptAfter: finalStatus) {
+                try readRest(asksForChecksum ? Self.checksumMode : [])
+            }
         }
     }
 

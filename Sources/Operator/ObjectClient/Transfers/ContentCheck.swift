@@ -129,7 +129,7 @@ extension S3Client {
     func head(_ object: ObjectEntry, part number: Int) throws -> HTTPClientResponse? {
         var request = S3Request("HEAD", object)
         request.query["partNumber"] = String(number)
-        request.headers = object.condition("If-Match")
+        request.headers = object.sameContent
         return try S3Failure.ignoring(400, 416, 501) { try send(request) }
     }
 }

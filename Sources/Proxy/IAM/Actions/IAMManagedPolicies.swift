@@ -53,16 +53,11 @@ enum IAMManagedPolicies {
     private static func document(named name: [UInt8], _ permit: IAMPermit) throws -> [UInt8] {
         let document = NamedPolicy.storedText(try permit.form.required("PolicyDocument"))
         guard NamedPolicy(name: name, document: []).isSound else { throw IAMError(.badPolicy) }
-        try check(document, permit)
-        return document
-    }
-
-    /// - Parameter document: the result of `NamedPolicy.storedText`.
-    static func check(_ document: [UInt8], _ permit: IAMPermit) throws {
         guard document.count <= NamedPolicy.limit else {
             throw IAMError(.limit("A managed policy has at most \(NamedPolicy.limit) bytes, without white space."))
         }
         try IAMInlinePolicies.checkWithClaims(document, permit)
+        return document
     }
 
     // MARK: Versions

@@ -26,6 +26,9 @@ enum CannedPolicy: String, CaseIterable {
 
 /// `mc admin policy create`, `list`, `info` and `remove`
 enum AdminPolicies {
+    /// Of a policy's translation, which spells out what MinIO implies. Five versions fit into a message between nodes.
+    private static let maxStoredBytes = 64 << 10
+
     /// Creates a managed policy, or replaces its default version.
     static func put(_ request: AdminRequest) async throws -> JSONValue? {
         let (account, stored) = (request.account, EscapedName.encode(try request.required("name")))
@@ -33,7 +36,7 @@ enum AdminPolicies {
         guard let entry = AdminNames.entry(.policy, stored, of: account, in: request.users) else {
             let gate = try request.gate("CreatePolicy", or: ["CreatePolicy"], [("PolicyName", stored)])
             let (permit, _) = try gate.permit(toCreate: .policy)
-            try IAMManagedPolicies.check(document, permit)
+            try check(document, from: request.body, permit)
             try await permit.edit { users, now throws(UserFile.Failure) in
                 try add(stored, document: document, of: account, to: &users, now: now)
             }
@@ -42,7 +45,7 @@ enum AdminPolicies {
         let fields: [IAMForm.Field] = [("PolicyArn", entry.arn), ("PolicyDocument", document)]
         let (permit, _) = try request.gate("CreatePolicyVersion", or: ["CreatePolicy"], fields).permitToChangePolicy()
         _ = try request.gate("DeletePolicyVersion", or: ["CreatePolicy"]).permit(on: entry.arn)
-        try IAMManagedPolicies.check(document, permit)
+        try check(document, from: request.body, permit)
         try await permit.edit { users, now throws(UserFile.Failure) in
             guard var versions = try users.user(account, entry.name).versions else { throw .noSuchPolicy }
             let old = versions.current
@@ -53,6 +56,14 @@ enum AdminPolicies {
             try users.change(account, entry.name, now: now) { $0.versions = versions }
         }
         return nil
+    }
+
+    /// A policy can be as large as at MinIO, which has one limit for those of users and of buckets.
+    private static func check(_ document: [UInt8], from given: [UInt8], _ permit: IAMPermit) throws {
+        guard JSONDocument.compacted(given).count <= BucketPolicy.limit, document.count <= maxStoredBytes else {
+            throw IAMError(.limit("A policy has at most \(BucketPolicy.limit) bytes, without white space."))
+        }
+        try IAMInlinePolicies.checkWithClaims(document, permit)
     }
 
     static func add(_ stored: [UInt8], document: [UInt8], of account: [UInt8], to file: inout UserFile, now: UInt64)

@@ -14,6 +14,7 @@ extension S3Buckets {
         try await claimName(permit)
         let state = try await permit.readState()
         if state.isLive {
+            guard state.head?.dialect.ignoresACLs != true else { throw S3Error(.bucketAlreadyOwnedByYou) }
             try bucket.checkMatches(state.head)
         } else {
             try await permit.create(metadata: bucket.metadata, after: state)
@@ -26,9 +27,10 @@ extension S3Buckets {
     private static func checkName(_ permit: BucketPermit) async throws {
         let name = permit.name
         let details = [S3Error.Detail("BucketName", name)]
-        guard S3BucketName.isValid(name), !S3Address.isReserved(name) else {
-            throw S3Error(.invalidBucketName, details: details)
-        }
+        guard S3BucketName.isValid(name) else { throw S3Error(.invalidBucketName, details: details) }
+        // The clients of a bucket that is migrated know it by this name.
+        guard !permit.request.isCopyFromOtherStore else { return }
+        guard !S3Address.isReserved(name) else { throw S3Error(.invalidBucketName, details: details) }
         // Clients that create their bucket before each upload keep working with one that exists.
         if S3Address.isPage(name), try await permit.request.gate.container(name, in: permit.account) == nil {
             throw S3Error(.invalidBucketName, "The name is reserved for a page of this server.", details: details)
