@@ -43,8 +43,9 @@ package struct RequestSigner: Sendable {
     }
 
     /// The query of a presigned URL, with which anyone can GET the percent-encoded `path` for `lifetime` seconds.
-    package func presignedQuery(host: String, path: String, sessionToken: String?, lifetime: Int, now: Int64) -> String
-    {
+    package func presignedQuery(
+        host: String, path: String, parameters: [S3Parameter] = [], sessionToken: String?, lifetime: Int, now: Int64
+    ) -> String {
         let time = SigningTime(seconds: now)
         var fields: [S3Parameter] = [
             ("X-Amz-Algorithm", Array("AWS4-HMAC-SHA256".utf8)),
@@ -52,7 +53,7 @@ package struct RequestSigner: Sendable {
             ("X-Amz-Expires", Array("\(lifetime)".utf8)),
         ]
         if let sessionToken { fields.append(("X-Amz-Security-Token", Array(sessionToken.utf8))) }
-        let query = S3Escaping.query(fields) + "&X-Amz-SignedHeaders=host"
+        let query = S3Escaping.query(fields + [("X-Amz-SignedHeaders", Array("host".utf8))] + parameters)
         let (_, signature) = self.signature(
             "GET", Array("\(path)?\(query)".utf8), [(Array("host".utf8), Array(host.utf8))],
             payload: Self.unsignedPayload, at: time)

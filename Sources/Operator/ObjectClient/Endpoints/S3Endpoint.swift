@@ -1,5 +1,3 @@
-import Cryptography
-import Encoding
 import HTTPClient
 import LocalNode
 import S3Protocol
@@ -91,22 +89,13 @@ package struct S3Endpoint: Sendable {
     /// A presigned URL with which anyone can download the object for `lifetime` seconds.
     package func link(to object: ObjectEntry, lifetime: Int) -> (url: String, expires: ObjectTime) {
         let now = ObjectTime.now
-        let time = now.description.filter { $0 != "-" && $0 != ":" }
-        let scope = [String(time.prefix(8)), region, "s3", "aws4_request"]
-        var request = S3Request("GET", object)
-        request.query["X-Amz-Algorithm"] = "AWS4-HMAC-SHA256"
-        request.query["X-Amz-Credential"] = ([accessKey] + scope).joined(separator: "/")
-        request.query["X-Amz-Date"] = time
-        request.query["X-Amz-Expires"] = String(lifetime)
-        request.query["X-Amz-Security-Token"] = sessionToken
-        request.query["X-Amz-SignedHeaders"] = "host"
         let (host, path) = address(of: object.location)
-        let canonical = "GET\n\(path)\n\(request.encodedQuery)\nhost:\(host)\n\nhost\nUNSIGNED-PAYLOAD"
-        let signed = "AWS4-HMAC-SHA256\n\(time)\n\(scope.joined(separator: "/"))\n\(Checksum.sha256Hex(canonical))"
-        let signature = (scope + [signed]).reduce(Array("AWS4\(secretKey)".utf8)) { key, message in
-            KeyedDigest.sha256.code(of: Array(message.utf8), key: key)
-        }
-        let url = "\(scheme)\(host)\(path)?\(request.encodedQuery)&X-Amz-Signature=\(ByteText.hex(signature).text)"
+        let signer = RequestSigner(accessKey: Array(accessKey.utf8), secretKey: Array(secretKey.utf8), region: region)
+        let version: [S3Parameter] = object.versionID.map { [("versionId", Array($0.utf8))] } ?? []
+        let query = signer.presignedQuery(
+            host: host, path: path, parameters: version, sessionToken: sessionToken, lifetime: lifetime,
+            now: now.seconds)
+        let url = "\(scheme)\(host)\(path)?\(query)"
         return (url, ObjectTime(seconds: now.seconds + Int64(lifetime)))
     }
 }
