@@ -45,10 +45,13 @@ package enum MinIOPolicy {
         }
     }
 
-    /// Whether a policy consists of an empty list of statements, which MinIO accepts.
+    /// Whether a policy has no statements, which MinIO accepts. An unknown field may be a mistyped one.
     package static func hasNoStatements(_ text: [UInt8]) -> Bool {
-        guard text.count <= BucketPolicy.limit, let json = try? JSONDocument.parse(text) else { return false }
-        return MinIOFields(json)?["Statement"] == .array([])
+        guard text.count <= BucketPolicy.limit, case .object(let members)? = try? JSONDocument.parse(text) else {
+            return false
+        }
+        let others = members.filter { $0.name != "Statement" || $0.value != .array([]) && $0.value != .null }
+        return !members.isEmpty && others.allSatisfy { ["Version", "Id"].contains($0.name) }
     }
 
     /// Describes each point in which the translation of a policy allows less than MinIO does.

@@ -44,9 +44,10 @@ enum S3Lifecycle {
         try await permit.deleteItem(S3Item.lifecycle)
     }
 
-    /// At MinIO a rule needs no filter, and can remove all versions of a key at once.
+    /// At MinIO a rule needs no filter, can spell out what it does not want, and can remove all versions of a key.
     private static func translatedFromMinIO(_ given: XMLElement) throws(S3Error) -> XMLElement {
         var document = given
+        if given.has("BucketLifecycleConfiguration") { document.name = Array("LifecycleConfiguration".utf8) }
         for index in document.children.indices where document.children[index].has("Rule") {
             var rule = document.children[index]
             let allVersions = rule.child("Expiration")?.child("ExpiredObjectAllVersions")?.trimmedText
@@ -56,9 +57,10 @@ enum S3Lifecycle {
                     "ExpiredObjectAllVersions and DelMarkerExpiration are not supported. "
                         + "Use NoncurrentVersionExpiration and ExpiredObjectDeleteMarker.")
             }
-            for place in rule.children.indices where rule.children[place].has("Expiration") {
+            for place in rule.children.indices {
                 rule.children[place].children.removeAll {
                     $0.has("ExpiredObjectAllVersions") && $0.trimmedText.equalsIgnoringCase("false")
+                        || $0.has("NewerNoncurrentVersions") && $0.trimmedText.equals("0")
                 }
             }
             if rule.child("Filter") == nil, rule.child("Prefix") == nil {

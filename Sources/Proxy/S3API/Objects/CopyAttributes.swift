@@ -23,14 +23,16 @@ struct CopyAttributes {
         requested = try ObjectMetadata(s3: head, in: permit.bucket, request.cluster)
         replacesMetadata = try Self.replaces("metadata", by: "x-amz-metadata-directive", in: head)
         let isOntoItself = source.isTarget(of: request) && source.version == nil
-        guard replacesMetadata || !isOntoItself || Self.changes.contains(where: { head.contains(prefix: $0) }) else {
+        let newTags = try Self.newTags(in: head)
+        let replacesAny = replacesMetadata || newTags != nil && permit.bucket.dialect.isMinIO
+        guard replacesAny || !isOntoItself || Self.changes.contains(where: { head.contains(prefix: $0) }) else {
             throw S3Error(
                 .invalidRequest,
                 "This copy request is illegal because it is trying to copy an object to itself without changing the "
                     + "object's metadata, storage class, website redirect location or encryption attributes.")
         }
         accessItems = try S3NewObject.accessItems(request, permit)
-        tags = try Self.newTags(in: head)
+        tags = newTags
     }
 
     /// `nil` if the copy keeps the tags of its source.

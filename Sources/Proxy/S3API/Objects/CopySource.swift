@@ -10,8 +10,8 @@ struct CopySource {
     var key: [UInt8]
     var version: RequestedVersion?
 
-    init(_ head: RequestHead, constraints: Constraints) throws(S3Error) {
-        let text = head.value(of: "x-amz-copy-source") ?? []
+    init(of request: ProxyRequest) throws(S3Error) {
+        let text = request.head.value(of: "x-amz-copy-source") ?? []
         let invalid = S3Error(
             .invalidArgument, "Copy Source must mention the source bucket and key: sourcebucket/sourcekey",
             details: [S3Error.Detail("ArgumentName", "x-amz-copy-source".utf8), S3Error.Detail("ArgumentValue", text)])
@@ -23,24 +23,25 @@ struct CopySource {
             }
             path = text[..<mark]
             version = RequestedVersion(parsing: text[(mark + query.count)...])
-            guard version != nil else { throw invalid }
+            let isEmpty = mark + query.count == text.endIndex
+            guard version != nil || isEmpty && request.bucket?.dialect.isMinIO == true else { throw invalid }
         }
         let slash = UInt8(ascii: "/")
-        let decoded = Self.decoded(path)
+        let decoded = Self.decoded(path, of: request)
         let names = (decoded.first == slash ? decoded.dropFirst() : decoded[...]).split(
             separator: slash, maxSplits: 1, omittingEmptySubsequences: false)
         guard names.count == 2, !names[0].isEmpty, !names[1].isEmpty, decoded.isUTF8, !decoded.contains(0) else {
             throw invalid
         }
-        guard names[1].count <= constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
+        guard names[1].count <= request.constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
         bucket = Array(names[0])
         key = Array(names[1])
     }
 
-    /// As at Amazon, and unlike in the path of a URL, a bare `+` is a space here.
-    static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
+    /// As at Amazon, and unlike in the path of a URL, a bare `+` is a space here. At MinIO it is not.
+    static func decoded(_ text: some Collection<UInt8>, of request: ProxyRequest) -> [UInt8] {
         var decoded: [UInt8] = []
-        PercentEncoding.decode(text, plusIsBlank: true, into: &decoded)
+        PercentEncoding.decode(text, plusIsBlank: request.bucket?.dialect.isMinIO != true, into: &decoded)
         return decoded
     }
 }

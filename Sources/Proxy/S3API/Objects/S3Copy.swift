@@ -54,7 +54,7 @@ enum S3Copy {
     }
 
     private static func wholeSource(of request: ProxyRequest) throws(S3Error) -> CopySource {
-        let source = try CopySource(request.head, constraints: request.constraints)
+        let source = try CopySource(of: request)
         if let range = request.head.value(of: "range") {
             throw S3Error(
                 .invalidArgument, "RANGE is not supported in Copy!",
@@ -117,7 +117,7 @@ enum S3Copy {
         let upload = try await OpenUpload.require(permit)
         let reply = CopyReply(request, encryption: try upload.partEncryption(requested: requested), isPart: true)
         let name = try upload.newPartName(number)
-        let source = try CopySource(request.head, constraints: request.constraints)
+        let source = try CopySource(of: request)
         guard !S3StoredVersion.isWanted(by: request) else { throw misplacedRestore }
         // A part has no ACL, lock or tags, but invalid ones are refused.
         _ = try (S3NewObject.accessItems(request, permit), CopyAttributes.newTags(in: request.head))

@@ -7,6 +7,8 @@ import S3Protocol
 ///     x-amz-meta-mtime: 1        X-Object-Meta-Mtime: 1
 extension ObjectMetadata {
     private static let prefix: StaticString = "x-amz-meta-"
+    /// MinIO's dialect keeps these as metadata too.
+    fileprivate static let minioPrefix: StaticString = "x-minio-meta-"
     private static let defaultType = Array("binary/octet-stream".utf8)
     /// Names and values together, in bytes, as with Amazon.
     private static let longest = 2048
@@ -14,7 +16,7 @@ extension ObjectMetadata {
     private static let longestHeader = 8192
 
     /// Headers that are stored and given back as they are.
-    private static let plain: [StaticString] = [
+    static let plain: [StaticString] = [
         "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires",
     ]
 
@@ -40,6 +42,9 @@ extension ObjectMetadata {
                 size += own.count + text.count
                 let stored = Array("X-Object-Meta-".utf8) + MetadataName.canonical(own)
                 items.merge(MetadataItem(name: stored, value: text))
+            } else if dialect.isMinIO, name.hasPrefixIgnoringCase(Self.minioPrefix) {
+                size += name.count + value.count
+                items.merge(MetadataItem(name: MetadataName.canonical(name[...]), value: Array(value)))
             } else if name.equalsIgnoringCase("Content-Type") {
                 if !value.isEmpty { contentType = Array(value) }
             } else if let plain = Self.plain.first(where: { name.equalsIgnoringCase($0) }) {
@@ -144,6 +149,7 @@ extension MetadataItem {
             let text = dialect.isMinIO ? value : EncodedWords.encoded(value)
             return MetadataItem(name: Array("x-amz-meta-".utf8) + own, value: text)
         }
+        if name.hasPrefixIgnoringCase(ObjectMetadata.minioPrefix) { return self }
         return name.hasPrefixIgnoringCase("X-") || S3Item.isOne(name) ? nil : self
     }
 }

@@ -32,9 +32,22 @@ enum S3NewObject {
 
     /// The metadata in the request's headers, with the object's owner, ACL and locks.
     static func metadata(_ request: ProxyRequest, _ permit: ObjectPermit) throws(S3Error) -> ObjectMetadata {
-        var metadata = try ObjectMetadata(s3: request.head, in: permit.bucket, request.cluster)
+        let head = permit.bucket.dialect.isMinIO ? addingHeadersOfURL(request) : request.head
+        var metadata = try ObjectMetadata(s3: head, in: permit.bucket, request.cluster)
         for item in try accessItems(request, permit) { metadata.items.set(item) }
         return metadata
+    }
+
+    /// At MinIO, a presigned URL can have the standard headers too. Only version 4 signs them.
+    private static func addingHeadersOfURL(_ request: ProxyRequest) -> RequestHead {
+        guard let signature = request.requester.signature, signature.isPresigned, signature.isVersion4 else {
+            return request.head
+        }
+        let missing = (["Content-Type"] + ObjectMetadata.plain).filter { request.head.first($0) == nil }
+        let fields = missing.compactMap { header in
+            request.s3.parameters.all(from: header).first { $0.name.equalsIgnoringCase(header) }
+        }
+        return request.head.with(fields: fields.filter { $0.value.allSatisfy { $0 >= 32 && $0 != 127 } })
     }
 
     /// The owner, the ACL and the locks, by the request's headers.

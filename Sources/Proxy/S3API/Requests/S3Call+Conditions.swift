@@ -38,7 +38,7 @@ extension S3Call {
             return Array("\(!isPreparation)".utf8)
         case "s3:x-amz-copy-source":
             return head.value(of: "x-amz-copy-source").map { source in
-                let decoded = CopySource.decoded(source)
+                let decoded = CopySource.decoded(source, of: request)
                 return decoded.first == UInt8(ascii: "/") ? Array(decoded.dropFirst()) : decoded
             }
         case "s3:object-lock-retain-until-date": return retainUntil

@@ -70,12 +70,21 @@ package final class S3Entry {
             call.address = try address(of: received, bucketOfHost: bucket)
             // A browser's preflight request is not signed, whatever its URL says.
             if received.method != .options {
-                requester =
-                    if let presigner { presigner } else {
-                        try signer(of: received, call, exchange, bucketOfHost: bucket)
-                    }
+                do throws(S3Error) {
+                    requester =
+                        if let presigner { presigner } else {
+                            try signer(of: received, call, exchange, bucketOfHost: bucket)
+                        }
+                } catch {
+                    // MinIO ignores an ACL, so its clients add one that nobody has signed.
+                    guard error.details == [S3Error.Detail("HeadersNotSigned", "x-amz-acl".utf8)],
+                        loop.standardDialect.isMinIO
+                    else { throw error }
+                    head = received.withoutFields { name, _ in name.equalsIgnoringCase("x-amz-acl") }
+                    requester = try signer(of: head, call, exchange, bucketOfHost: bucket)
+                }
             }
-            head = try effectiveHead(of: received, call.parameters, requester.signature)
+            head = try effectiveHead(of: head, call.parameters, requester.signature)
             let route = try S3Route.find(head, call.address, call.parameters)
             call.headerGroups = try S3Inputs.check(head, call.parameters, of: route.inputs)
             call.task = .route(route)
