@@ -45,9 +45,10 @@ struct AliasFile {
     func settings(of name: String) throws -> EndpointSettings? { try alias(name).map(settings(of:)) }
 
     /// Without keys, requests are anonymous.
-    func settings(of alias: EndpointSettings.Alias) throws -> EndpointSettings {
+    func settings(of alias: EndpointSettings.Alias) -> EndpointSettings {
         var settings = EndpointSettings(alias: alias) ?? EndpointSettings()
         if !settings.hasKeys { (settings.url, settings.accessKey, settings.secretKey) = (alias.url, "", "") }
+        settings.trustAuthorities(in: [folder])
         return settings
     }
 
