@@ -382,7 +382,7 @@ let package = Package(
         target("CloudCommands", "Platform/Commands", ["CommandKit", "Launch"]),
         target("ObjectCommands", "Commands/Objects", ["CommandKit", "Diagnostics", "ObjectClient"]),
         target("ClusterCommands", "Commands/Cluster", ["Alerts", "Bench", "CommandKit", "Identities", "NodeBackup"]),
-        target("NodeCommands", "Commands/Node", ["ClusterCommands", "Node"]),
+        target("NodeCommands", "Commands/Node", ["ClusterCommands", "Node", "ObjectClient"]),
         target(
             "CloudRuntime", "Platform/Runtime",
             [

@@ -5,7 +5,7 @@ internal import Glibc
 package struct VolumeError: Error, CustomStringConvertible {
     package let description: String
     /// Whether other drives cannot make up for it.
-    let isFinal: Bool
+    package let isFinal: Bool
 
     init(_ description: String, isFinal: Bool = false) {
         self.description = description

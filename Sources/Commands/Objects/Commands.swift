@@ -31,9 +31,11 @@ protocol EndpointCommand: ParsableCommand {
 extension EndpointCommand {
     func endpoint() throws -> S3Endpoint { try access.resolve() }
 
+    func run() throws { try reporting { try run(S3Client(endpoint())) } }
+
     /// Errors can hold names and messages from the endpoint.
-    func run() throws {
-        do { try run(S3Client(endpoint())) } catch  where !(error is ExitCode) {
+    func reporting(_ work: () throws -> Void) throws {
+        do { try work() } catch  where !(error is ExitCode) {
             Terminal.flush()
             throw CommandError("\(error)".escapedForTerminal)
         }

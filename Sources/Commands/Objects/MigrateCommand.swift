@@ -52,6 +52,8 @@ struct MigrateCommand: EndpointCommand {
     @Flag(
         help: "Delete MinIO's files from its drives afterwards, for each bucket that has arrived without a difference.")
     var deleteSource = false
+    @Flag(help: "On the drives of `minio server`: go on without what was not copied, or what MinIO has written since.")
+    var acceptLoss = false
     @Flag(name: .shortAndLong, help: "Show no progress.") var quiet = false
     @Option(help: ArgumentHelp("The maximum number of keys at a time.", valueName: "count")) var parallel = 16
     @Option(help: MigrateCommand.maxDeleteHelp) var maxDelete: Int?
@@ -102,6 +104,9 @@ struct MigrateCommand: EndpointCommand {
         guard !deleteSource || !dryRun && !quick else {
             throw ValidationError("--delete-source cannot be combined with --dry-run or --quick.")
         }
+        guard !acceptLoss || namesDrives && !deleteSource && !dryRun else {
+            throw ValidationError("--accept-loss needs MinIO's directories, and no --delete-source or --dry-run.")
+        }
         guard bucket.isEmpty || skipBucket.isEmpty else {
             throw ValidationError("Give either --bucket or --skip-bucket.")
         }
@@ -114,6 +119,40 @@ struct MigrateCommand: EndpointCommand {
         }
         guard record != "" else { throw ValidationError("--record must not be empty.") }
         guard Set(bucket).count == bucket.count else { throw ValidationError("--bucket names a bucket twice.") }
+    }
+
+    func run() throws {
+        try reporting {
+            if namesDrives, let takeover = try VolumeTakeover(drives: MinIOServer.folders(of: source)) {
+                return try settle(takeover)
+            }
+            guard !acceptLoss else {
+                throw CommandError("--accept-loss is for drives that `minio server` has finished copying")
+            }
+            try run(S3Client(endpoint()))
+        }
+    }
+
+    /// A second copy would bring back what clients have deleted since the first.
+    private func settle(_ found: VolumeTakeover) throws {
+        var takeover = found
+        guard deleteSource || acceptLoss, bucket.isEmpty, skipBucket.isEmpty, skip.isEmpty else {
+            throw CommandError(
+                "`minio server` has copied these drives into the store in their .ringfort, and that is done only once. "
+                    + "They take only --delete-source or --accept-loss")
+        }
+        let progress = ImportProgress(isQuiet: quiet)
+        let lines =
+            try deleteSource
+            ? takeover.deleteSource(progress: progress) { try confirmation.ask($0) }
+            : takeover.acceptLoss(progress: progress) { try confirmation.ask($0) }
+        let (hasSource, count) = (takeover.record.hasSource, takeover.record.omissionCount)
+        if access.json {
+            print(JSONValue(fields: ["source_remains": hasSource, "not_copied": count, "messages": lines]).text)
+        } else {
+            for line in lines { print(line.escapedForTerminal) }
+        }
+        if deleteSource, hasSource { throw ExitCode.failure }
     }
 
     func run(_ client: S3Client) throws {

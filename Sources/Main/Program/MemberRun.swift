@@ -39,8 +39,6 @@ struct MemberRun {
         let afterProxy = parts.reserve()
         try member.serve(places, replication: replication.times, indexDirectory: replication.indexDirectory, process: process, parts: parts)
         for service in ServiceRegistry.all { try service.start(onEveryNode: member, process: process, parts: afterProxy) }
-        try minio?.applySettings(to: member)
-        if let port = member.proxy?.listener.address.port { minio?.createBuckets(on: places, port: port, logger: process.logger) }
         try parts.start("link checks") {
             places.peerKey == nil ? [] : PeerLinkCheck(map: member.map, logger: process.logger).start()
         } stop: { for check in $0 { check.cancel() } }
@@ -52,6 +50,7 @@ struct MemberRun {
         try keepReserve()
         // Before the cloud, which may wait for its database.
         let alerts = try parts.start("alerts") { try startAlerts(at: address, health, audit) } stop: { $0.close() }
+        try minio?.admitClients(to: member, places, process: process)
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 host: places.storeHost, port: proxy.listener.address.port ?? places.port, data: data,

@@ -129,6 +129,7 @@ struct UpCommand: ServingCommand {
     private func serve(_ directory: ClusterDirectory, parts: Parts, process: ServerProcess, minio: MinIOStart?) throws {
         if let key = peers.key { try findPeers(key, directory, process) }
         let identity = try directory.openOrCreate(wrappingWith: minio?.server.wrappingKey)
+        try process.logger.toleratingFullDisk { try minio?.authorities.trust(in: directory) }
         var file = try MemberFile.openOrCreate(directory)
         minio?.forgetOptions(in: &file)
         let cloudOptions = try cloud.settle(&file)
@@ -136,13 +137,17 @@ struct UpCommand: ServingCommand {
         var places = try places.settle(&file, listen: server.givenListen)
         places.peerKey = peers.key
         places.devicePaths = placement.paths
-        places.volumes = minio?.volumes.folders
-        if let minio { places.dashboard = minio.dashboard }
+        minio?.adjust(&places)
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process, parts: parts)
         file.storagePort = member.storagePort
         let isFounding = member.map.map == nil
-        if isFounding { try found(member, places, settings: minio?.firstSettings ?? [:]) }
+        if let minio {
+            try minio.checkSource(of: member, isNew: isFounding)
+        } else if try TakeoverRecord.read(in: directory)?.isFinished == false {
+            throw CommandError("this store has only a part of MinIO's data yet: start it with `ringfort minio server`")
+        }
+        if isFounding { try found(member, places, settings: minio?.firstSettings ?? [:], erasure: minio?.erasure) }
         if isFounding, !placement.paths.isEmpty {
             process.logger.notice("Save the recovery key, for the loss of the system disk: `ringfort backup key`")
         }
@@ -182,7 +187,7 @@ struct UpCommand: ServingCommand {
     }
 
     /// Makes the map of a cluster of one from the rings, which are made first where there are none.
-    private func found(_ member: Member, _ places: MemberPlaces, settings: [String: String]) throws {
+    private func found(_ member: Member, _ places: MemberPlaces, settings: [String: String], erasure: ErasureScheme?) throws {
         let directory = member.directory
         var node = MapNode(
             id: member.map.nodeID, name: name ?? MachineAddresses.machineName, host: places.host,
@@ -204,7 +209,8 @@ struct UpCommand: ServingCommand {
         do {
             var map = try ClusterMap.first(
                 clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
-                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, encryptsLinks: encrypt ?? true, now: Int(WallClock.system.seconds))
+                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, erasure: erasure,
+                encryptsLinks: encrypt ?? true, now: Int(WallClock.system.seconds))
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }

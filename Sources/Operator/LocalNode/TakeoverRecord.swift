@@ -73,7 +73,7 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
     package var lacksCopies: Bool { drives.contains { (try? Self.read(on: [$0], clusterID: clusterID)) != self } }
 
     /// Whether MinIO's files are still there.
-    package var hasSource: Bool { drives.contains { access($0 + "/" + Self.systemFolder, F_OK) == 0 } }
+    package var hasSource: Bool { drives.contains { access("\($0)/\(Self.systemFolder)/format.json", F_OK) == 0 } }
 
     /// `ringfort migrate` for these drives with an option, quoted for a message.
     package func command(_ option: String) -> String {

@@ -57,7 +57,7 @@ class EntryPointTests(unittest.TestCase):
         (self.scratch / "old/.minio.sys").mkdir(parents=True)
         self.assert_refused("MinIO's data", "device", "add", self.scratch / "old", *data)
         self.assertIn(call(self.port, "GET", "/metrics").status, (401, 403))
-        self.assertEqual(self.allowed_origin("http://app.test"), "*")
+        self.assertEqual(self.allowed_origin("http://app.test"), "http://app.test")
         script = (
             f"mc alias set a http://127.0.0.1:{self.port} admin first-password; mc ready a; mc mb -p a/logs a/photos"
         )
@@ -91,12 +91,12 @@ class EntryPointTests(unittest.TestCase):
         self.assert_refused("set MINIO_ROOT_USER", "minio", "server", self.volume)
         self.assertFalse(self.volume.exists())
 
-    def test_the_data_of_minio_is_left_untouched(self):
+    def test_unreadable_data_of_minio_is_left_untouched(self):
         (self.volume / ".minio.sys").mkdir(parents=True)
         for words in (["server", "volume"], ["minio", "server", self.volume], ["--quiet", "server", self.volume]):
             done = self.run_script("docker-entrypoint.sh", *words, "--address", f"127.0.0.1:{self.port}")
             self.assertEqual(done.returncode, 1)
-            self.assertIn("ringfort migrate", done.stderr)
+            self.assertIn("MinIO", done.stderr)
         self.assert_refused("MinIO's data", "up", "--data", self.volume, "--port", "0", "--storage-port", "0")
         self.assert_refused("MinIO's data", "join", "--data", self.volume, "--port", "0", "--storage-port", "0")
         self.assertEqual([path.name for path in self.volume.iterdir()], [".minio.sys"])

@@ -1,20 +1,18 @@
 """Five Compose files that were written for MinIO run under Podman: with MinIO's program, and then with our image."""
 # run.py: level=test-all part=containers
 
-import contextlib
 import functools
 import json
 import pathlib
 import runpy
 import shutil
-import subprocess
 import unittest
 
 import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
 from harness import container_engine, minio
-from harness.container_engine import ENVIRONMENT, SCRATCH, TOOLS, images, run, running
+from harness.container_engine import SCRATCH, TOOLS, images, run, running
 from harness.dashboard_client import Visitor
 from harness.peers import eventually, has_objects, write_objects
 from harness.ringfort import BINARY, ROOT, call
@@ -158,18 +156,15 @@ class ComposeTests(unittest.TestCase):
         printed = run("podman", "run", "--rm", "--entrypoint=printenv", "localhost/derived", "MINIO_BROWSER")
         self.assertEqual(printed, "off")
 
-    def test_the_data_of_minio_is_left_untouched(self) -> None:
+    def test_the_data_of_minio_is_served_and_left_untouched(self) -> None:
         self.prepare("folders")
         write_objects(self.up(reference("minio"), "first-password"))
         run(*COMPOSE, "down")
         before = contents(PROJECT / "data")
-        self.configure(images().minio, "first-password")
-        with contextlib.suppress(AssertionError):
-            run(*COMPOSE, "up", "--detach")
-        self.assertEqual(run("podman", "wait", SERVER), "1")
-        log = subprocess.run(["podman", "logs", SERVER], env=ENVIRONMENT, capture_output=True, text=True)
-        self.assertIn("ringfort migrate", log.stderr)
-        self.assertEqual(contents(PROJECT / "data"), before)
+        self.assertTrue(has_objects(self.up(images().minio, "first-password")))
+        run(*COMPOSE, "down")
+        after = contents(PROJECT / "data")
+        self.assertEqual({path: body for path, body in after.items() if ".ringfort" not in path.parts}, before)
 
     def test_the_usual_image_serves_a_named_volume_and_gains_replicas(self) -> None:
         self.prepare("uploads")

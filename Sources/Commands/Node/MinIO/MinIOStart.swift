@@ -2,21 +2,52 @@ import Access
 package import ClusterMap
 import Daemon
 import Glibc
-import HTTPClient
+import HTTPServer
 package import Logging
 import Membership
+import MinIOStorage
+import NIOCore
 import Proxy
-import Ring
-import S3Protocol
+import ProxyRouter
+package import Ring
 
 /// What a node that was started by MinIO's command line does beyond `ringfort up`.
 package struct MinIOStart {
     package let server: MinIOServer
     package let volumes: MinIOVolumes
+    package let authorities: MinIOAuthorities
+    /// That of a new store's default policy.
+    package private(set) var erasure: ErasureScheme?
+    /// The options of `ringfort up`.
+    package let options: [String]
+    let gate = StartGate()
 
-    package init(server: MinIOServer, volumes: MinIOVolumes) {
+    package init(_ server: MinIOServer) throws {
         self.server = server
-        self.volumes = volumes
+        volumes = try MinIOVolumes(server.folders, certificates: server.certificates)
+        authorities = MinIOAuthorities(in: server.certificateFolders)
+        let shapes = try ["RINGFORT_REPLICAS", "RINGFORT_POLICY"].compactMap { try CommandEnvironment.value(of: $0) }
+        var replicas = min(volumes.folders.count, 3)
+        var code = shapes.isEmpty ? server.parity : nil
+        // What cannot be copied is refused before anything is written.
+        if let drive = volumes.sourceDrive, try TakeoverRecord.read(on: volumes.folders, clusterID: nil) == nil {
+            guard !volumes.hasStore else { throw MinIOVolumes.sharedWithMinIO(drive) }
+            let source = try MinIOVolume(volumes.folders, variable: Self.variable)
+            try source.requireStopped()
+            do {
+                let stored = try source.configuration("storage_class", "standard")
+                code?.prefer(stored: stored)
+            } catch {
+                // Without MinIO's key, its users would be left out for good.
+                if error.isFinal { throw error }
+            }
+        }
+        if let code {
+            erasure = ErasureScheme(data: code.data, parity: code.parity)
+            // Listings, and the store's own objects, survive as many lost disks as the records of the code.
+            replicas = erasure.map { min($0.replicas, ListingReplicas.maximum) } ?? 1
+        }
+        options = try volumes.options(replicas: replicas) + server.options
     }
 
     /// Those of a new store. MinIO lets the pages of every site call it, and has no SSE without its key.
@@ -26,12 +57,22 @@ package struct MinIOStart {
         return settings
     }
 
-    package var dashboard: DashboardPlace {
-        var place = DashboardPlace()
-        place.listen = server.console?.host
-        place.isRedirected = server.redirectsBrowsers
-        place.aliases = [server.root.name: MinIORoot.userName]
-        return place
+    package func adjust(_ places: inout MemberPlaces) {
+        places.volumes = volumes.folders
+        places.gate = gate
+        places.clientListen = Self.withBothFamilies(places.listen)
+        places.dashboard.listen = server.console.map { Self.withBothFamilies($0.host) }
+        places.dashboard.isRedirected = server.redirectsBrowsers
+        places.dashboard.aliases = [server.root.name: MinIORoot.userName]
+    }
+
+    /// For MinIO, "everywhere" includes IPv6 if the kernel has it.
+    private static func withBothFamilies(_ host: String) -> String {
+        guard host == "0.0.0.0" else { return host }
+        let probe = socket(AF_INET6, Int32(SOCK_STREAM.rawValue), 0)
+        guard probe >= 0 else { return host }
+        close(probe)
+        return "::"
     }
 
     /// MinIO remembers no option, so one that is removed from the file must end.
@@ -77,9 +118,11 @@ package struct MinIOStart {
         }
     }
 
-    /// Once the node serves.
-    package func applySettings(to member: Member) throws {
+    /// Returns when they are in force.
+    private func applySettings(to member: Member) throws {
         var settings = server.settings
+        // Release 1.0 does not start with a setting that it does not know.
+        if member.map.map?.formats ?? .release1 < .release1Point1 { settings[MinIOServer.uploadExpirySetting] = nil }
         // Buckets and objects may go by the key's former names.
         let former = member.map.map?.settings[Setting.storeKey.rawValue]?.split(separator: ",").map(String.init) ?? []
         settings[Setting.storeKey.rawValue] = server.wrappingKey.map { key in
@@ -91,49 +134,38 @@ package struct MinIOStart {
             throw CommandError(
                 "cannot apply the variables to \(changed.keys.sorted().joined(separator: ", ")): \(error)")
         }
-    }
-
-    /// Turns the folders that a start script has made into buckets.
-    package func createBuckets(on places: MemberPlaces, port: Int, logger: Logger) {
-        guard !volumes.bucketFolders.isEmpty else { return }
-        var configuration = HTTPClientConfiguration(proxies: .direct)
-        // The peer is this process, whose certificate names it as clients do.
-        configuration.verifiesCertificates = false
-        let client = HTTPClient(configuration)
-        defer { client.close() }
-        let authority = Quoting.authority(places.listensEverywhere ? "127.0.0.1" : places.listen, port)
-        for (name, path) in volumes.bucketFolders {
-            do { try createBucket(name, at: "\(places.encryption.scheme)://\(authority)", with: client) } catch {
-                logger.warning(
-                    "Failed to create a bucket for a folder", metadata: ["path": "\(path)", "error": "\(error)"])
-                continue
-            }
-            // An empty folder that stayed would bring a deleted bucket back.
-            if rmdir(path) != 0, errno == ENOTEMPTY {
-                logger.warning(
-                    "The files in a bucket's folder are not served; upload them with `ringfort sync`",
-                    metadata: ["path": "\(path)"])
-            }
+        // The change is followed on another thread, and a node that fails at that stops.
+        let deadline = ContinuousClock.now + .seconds(30)
+        while let map = member.map.map, !member.follows(version: map.version), ContinuousClock.now < deadline {
+            usleep(2000)
         }
     }
 
-    private func createBucket(_ name: String, at origin: String, with client: HTTPClient) throws {
-        guard let url = HTTPURL("\(origin)/\(name)") else { throw CommandError("\(origin) is not a URL") }
-        let signer = RequestSigner(
-            accessKey: Array(server.root.name.utf8), secretKey: Array(server.root.password.utf8), region: "us-east-1")
-        let headers = signer.sign(
-            method: "PUT", target: Array(url.path.utf8), headers: [(Array("Host".utf8), Array(url.authority.utf8))],
-            now: WallClock.system.seconds)
-        let fields = headers.map {
-            HTTPField(String(decoding: $0.name, as: UTF8.self), String(decoding: $0.value, as: UTF8.self))
+    /// Completes the store, and lets clients in. The node must serve already.
+    package func admitClients(to member: Member, _ places: MemberPlaces, process: ServerProcess) throws {
+        try applySettings(to: member)
+        guard let proxy = member.proxy else { return }
+        func listen(_ host: String, _ port: Int, _ application: any HTTPApplication, _ settings: HTTPConfiguration)
+            -> EventLoopFuture<HTTPListener>
+        {
+            HTTPListener.bind(
+                host: host, port: port, group: process.group, application: application, configuration: settings,
+                logger: process.logger)
         }
-        let region = server.region?.filter { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" } ?? ""
-        let body =
-            "<CreateBucketConfiguration><LocationConstraint>\(region)</LocationConstraint></CreateBucketConfiguration>"
-        let status = try client.send(HTTPClientRequest("PUT", url, headers: fields), body: .bytes(Array(body.utf8)))
-            .status
-        // 409: it exists, with other settings.
-        guard status == 200 || status == 409 else { throw CommandError("the response was \(status)") }
+        var plain = proxy.httpConfiguration
+        plain.encryption = nil
+        // The node's own requests pass the gate on a port of their own.
+        let own = try listen("127.0.0.1", 0, proxy.application, plain).wait()
+        defer { try? own.drain(within: .seconds(1)).wait() }
+        // The console port is probed too. If it is taken, the dashboard says so.
+        let console = server.console.flatMap { address in
+            try? listen(places.cloudListen, address.port, gate.guarding(nil), proxy.httpConfiguration).wait()
+        }
+        defer { try? console?.drain(within: .milliseconds(200)).wait() }
+        guard let port = own.address.port else { throw CommandError("the node cannot reach itself") }
+        let record = try takeOver(member, port: port, process: process)
+        try createBuckets(port: port, besides: Set(record?.folders ?? []), logger: process.logger)
+        gate.open()
     }
 
     /// Replaces the advice of `up`, which is about another user.
@@ -149,6 +181,12 @@ package struct MinIOStart {
                 "This store keeps one copy of each object, so a failed disk loses data. For more, run `ringfort policy "
                     + "set \(map.policies[0].name) --replicas 3 --data \(data)`, name further directories on the command "
                     + "line, and add each with `ringfort device add`.")
+        }
+        if let map, let code = map.policies.first(where: \.isDefault)?.erasure {
+            let hasNoSpare = code.writeQuorum == map.devices.count
+            lines.append(
+                "Objects are erasure-coded \(code), and survive the loss of \(code.parity) drive(s)."
+                    + (hasNoSpare ? " Writes of more than 64 KiB need all drives." : ""))
         }
         if volumes.folders.count > 1, access("\(volumes.data)/\(RecoveryKey.savedMark)", F_OK) != 0 {
             lines.append(

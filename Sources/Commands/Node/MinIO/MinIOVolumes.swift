@@ -11,10 +11,11 @@ package struct MinIOVolumes {
     package let hasStore: Bool
     /// The folders in the first one that are named like buckets. MinIO takes them for buckets.
     let bucketFolders: [(name: String, path: String)]
+    /// The first one that has data of MinIO itself.
+    let sourceDrive: String?
 
     package var data: String { folders[0] + "/.ringfort" }
 
-    private static let maxReplicas = 3
     private static let maxEntries = 10_000
 
     /// Writes nothing.
@@ -24,10 +25,11 @@ package struct MinIOVolumes {
         let resolved = given.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
         folders = resolved
         hasStore = Self.hasStore(resolved[0])
+        sourceDrive = resolved.first { access($0 + "/" + TakeoverRecord.systemFolder, F_OK) == 0 }
         try resolved.forEach(Self.check)
         try Self.checkOrder(of: resolved)
         let other = certificates.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
-        let entries = Self.entries(of: resolved[0]).filter(Self.isBucketName).map {
+        let entries = Self.entries(of: resolved[0]).filter(MinIOServer.isBucketName).map {
             (name: $0, path: "\(resolved[0])/\($0)")
         }
         bucketFolders = entries.filter { access($0.path + "/.", F_OK) == 0 && $0.path != other }
@@ -40,7 +42,9 @@ package struct MinIOVolumes {
     }
 
     /// Those of `ringfort up`. A new store obeys the variables for its shape, which its next start checks.
-    package func options() throws -> [String] {
+    ///
+    /// - Parameter usual: the replicas of a new store without such a variable.
+    func options(replicas usual: Int) throws -> [String] {
         var words = ["--data=\(data)"]
         // A store that began with one folder has that device elsewhere, and must not be told to add it again.
         let numbered = zip(1..., folders).dropFirst(access(data + "/devices/d1", F_OK) == 0 ? 1 : 0)
@@ -55,7 +59,7 @@ package struct MinIOVolumes {
         let replicas = try CommandEnvironment.value(of: "RINGFORT_REPLICAS")
         let devices =
             try CommandEnvironment.value(of: "RINGFORT_DEVICES") ?? CommandEnvironment.value(of: "RINGFORT_DEVICE")
-        if replicas == nil { words.append("--replicas=\(min(folders.count, Self.maxReplicas))") }
+        if replicas == nil { words.append("--replicas=\(usual)") }
         if folders.count == 1, devices == nil { words.append("--devices=\(replicas ?? "1")") }
         return words
     }
@@ -80,6 +84,18 @@ package struct MinIOVolumes {
             logger.warning(
                 "A directory is not used; add it with `ringfort device add`", metadata: ["path": "\(folder)"])
         }
+    }
+
+    /// The error for a folder on which MinIO has run after a store was made there.
+    static func sharedWithMinIO(_ folder: String) -> CommandError {
+        CommandError(
+            "\(folder) holds data of both Ringfort and MinIO. Keep this volume. If you need nothing that MinIO has "
+                + "stored there, move \(folder)/.minio.sys away; otherwise first copy that elsewhere")
+    }
+
+    /// Whether somebody has mounted a volume at a path or above it, or has put something there.
+    package static func isInUse(_ path: String) -> Bool {
+        !entries(of: path).isEmpty || MountTable.mounted.mountPoint(of: path) != MountTable.mounted.mountPoint(of: "/")
     }
 
     /// Those that a new store has made, or `ringfort device add`.
@@ -109,16 +125,6 @@ package struct MinIOVolumes {
     }
 
     private static func check(_ folder: String) throws {
-        guard access(folder + "/.minio.sys", F_OK) != 0 else {
-            guard access(folder + "/.ringfort", F_OK) != 0 else {
-                throw CommandError(
-                    "\(folder) holds data of both Ringfort and MinIO. Keep this volume. If you need nothing that "
-                        + "MinIO has stored there, move \(folder)/.minio.sys away; otherwise first copy that elsewhere")
-            }
-            throw CommandError(
-                "\(folder) holds MinIO's data, which Ringfort cannot read and has not changed. Start MinIO on it "
-                    + "again, give Ringfort an empty volume, and copy everything with `ringfort migrate`")
-        }
         var nearest = folder + "/.ringfort"
         while access(nearest, F_OK) != 0, let slash = nearest.lastIndex(of: "/"), nearest != "/" {
             nearest = slash == nearest.startIndex ? "/" : String(nearest[..<slash])
@@ -128,11 +134,6 @@ package struct MinIOVolumes {
         throw CommandError(
             "user \(getuid()) cannot write to \(nearest). Give the directory to that user, or run as root, "
                 + "which the image whose tag ends in -minio does unless it is given a user")
-    }
-
-    private static func isBucketName(_ name: String) -> Bool {
-        (3...63).contains(name.count) && !name.hasPrefix(".")
-            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == ".") }
     }
 
     package static func entries(of folder: String) -> [String] {

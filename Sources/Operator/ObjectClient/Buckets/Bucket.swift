@@ -46,6 +46,10 @@ package struct Bucket {
         try client.send(request)
     }
 
+    package func exists() throws -> Bool {
+        try S3Failure.ignoring(404) { try client.send(S3Request("HEAD", location)) } != nil
+    }
+
     /// Fails unless the bucket is empty.
     package func delete() throws {
         do { try client.send(S3Request("DELETE", location)) } catch let failure as S3Failure

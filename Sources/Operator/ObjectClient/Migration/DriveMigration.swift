@@ -10,9 +10,11 @@ package struct DriveMigration {
 
     /// Opens the drives, and changes nothing.
     ///
-    /// - Parameter recordPath: `nil` for the default place of the migration's record.
-    package init(drives: [String], recordPath: String?) throws {
-        volume = try DriveSource(MinIOVolume(drives))
+    /// - Parameters:
+    ///   - recordPath: `nil` for the default place of the migration's record.
+    ///   - variable: returns one of MinIO's variables; `nil` stands for those of this process.
+    package init(drives: [String], recordPath: String?, variable: ((String) -> String?)? = nil) throws {
+        volume = try DriveSource(MinIOVolume(drives, variable: variable))
         revision = try volume.revision()
         self.recordPath = recordPath
     }

@@ -1,0 +1,135 @@
+import Daemon
+package import LocalNode
+package import MinIOStorage
+
+/// MinIO's files on the drives of `minio server`: whether they are still what was copied, and their deletion.
+///
+/// Clients change the store after the copy, so the files are compared with the record and never with the store.
+package struct VolumeTakeover {
+    package var record: TakeoverRecord
+
+    package init(_ record: TakeoverRecord) { self.record = record }
+
+    /// `nil` unless `minio server` has finished copying these drives.
+    package init?(drives: [String]) throws {
+        guard let found = try TakeoverRecord.read(on: drives, clusterID: nil), found.isFinished else { return nil }
+        record = found
+        guard drives.count == found.drives.count,
+            try TakeoverRecord.read(on: [drives[0]], clusterID: found.clusterID) != nil,
+            ClusterDirectory.isRegularFile(drives[0] + "/.ringfort/cluster.json")
+        else {
+            throw CommandError("name the drives as `minio server` has them: \(found.drives.joined(separator: " "))")
+        }
+        record.drives = drives
+    }
+
+    /// Walks the metadata of all buckets, and notes their state as that which is copied.
+    @discardableResult
+    package mutating func note(_ volume: MinIOVolume, progress: ImportProgress) throws -> [VolumeSurvey] {
+        defer { progress.end() }
+        let known = record.digests
+        record.fingerprint = try volume.revision()
+        // Identities that cannot be read are an omission of the migration, and no reason to stop it.
+        record.digests = [TakeoverRecord.systemFolder: (try? volume.identityFingerprint()) ?? ""]
+        return try volume.buckets().map { bucket in
+            progress.begin("Reading MinIO's bucket \(bucket)")
+            let survey = try volume.survey(of: bucket) { progress.advance(keys: $0) }
+            // A start script may have made a folder since the copy.
+            let isOnlyFolder = record.isFinished && known[bucket] == nil && survey.versions + survey.unreadable == 0
+            if !isOnlyFolder { record.digests[bucket] = survey.fingerprint }
+            return survey
+        }
+    }
+
+    /// Throws if MinIO has written since the copy. A MinIO that has only been started and read has not.
+    ///
+    /// - Parameter isThorough: whether to walk the drives even if no MinIO seems to have started on them.
+    package mutating func requireUnchanged(_ volume: MinIOVolume, isThorough: Bool, progress: ImportProgress) throws {
+        guard try isThorough || volume.revision() != record.fingerprint else { return }
+        var present = self
+        try present.note(volume, progress: progress)
+        let changed = changes(to: present.record)
+        guard changed.isEmpty else {
+            let stores = record.drives.map { Quoting.shell($0 + "/.ringfort") }.joined(separator: " ")
+            throw CommandError(
+                "MinIO has written to these drives since they were copied, in \(changed.abridged). To go on with "
+                    + "Ringfort's data and without those changes, run \(record.command("--accept-loss")). To copy "
+                    + "MinIO's data anew, and lose what clients have written to Ringfort, move these away: \(stores)")
+        }
+        record.fingerprint = present.record.fingerprint
+    }
+
+    private func changes(to present: TakeoverRecord) -> [String] {
+        Set(record.digests.keys).union(present.digests.keys).subtracting(record.deleting)
+            .filter { record.digests[$0] != present.digests[$0] }.sorted()
+            .map { $0 == TakeoverRecord.systemFolder ? "the users or policies" : $0 }
+    }
+
+    /// Gives up what was not copied, and what MinIO has written since. Returns lines that say what that was.
+    package mutating func acceptLoss(progress: ImportProgress, confirm: (String) throws -> Void) throws -> [String] {
+        var present = self
+        // Drives that are beyond reading have nothing that could be compared.
+        if let volume = try? MinIOVolume(record.drives) { try present.note(volume, progress: progress) }
+        let changed = changes(to: present.record)
+        var losses = changed.isEmpty ? [] : ["what MinIO has written to \(changed.abridged)"]
+        if record.omissionCount > 0 {
+            losses.append("\(record.omissionCount) object(s) or setting(s) that were not copied")
+        }
+        guard !losses.isEmpty else { return ["Nothing on MinIO's drives has been left out."] }
+        try confirm("Go on without \(losses.joined(separator: ", and "))?")
+        record = present.record
+        (record.omissions, record.omissionCount, record.incompleteBuckets) = ([], 0, [])
+        try record.save()
+        return ["The store goes on without \(losses.joined(separator: ", and ")). No file has been deleted."]
+    }
+
+    /// Keeps a later run against a MinIO on these drives from following the deletion, if there has been such a run.
+    private func noteFreed(_ buckets: [String], of volume: MinIOVolume) throws {
+        guard let endpoint = try? S3Endpoint(.node(in: record.drives[0] + "/.ringfort")),
+            let path = try? MigrationRecord.path(from: volume.deploymentID, to: endpoint),
+            ClusterDirectory.isRegularFile(path)
+        else { return }
+        let runs = try MigrationRecord(path: path, source: volume.deploymentID, isDryRun: false)
+        runs.freed.formUnion(buckets)
+        try runs.save()
+    }
+
+    /// Deletes the files of the buckets that were copied whole, and the rest if nothing was left out.
+    ///
+    /// - Returns: lines that say what was done. Files remain if `record` has omissions.
+    package mutating func deleteSource(progress: ImportProgress, confirm: (String) throws -> Void) throws -> [String] {
+        guard record.hasSource else { return ["MinIO's files have been deleted already."] }
+        guard DirectoryLock.holder(of: record.drives[0] + "/.ringfort") != nil else {
+            throw CommandError("the store is not running. Start it, and check your data there first")
+        }
+        let volume = try MinIOVolume(record.drives)
+        try volume.requireStopped()
+        let kept = record.omissionCount == 0 ? [] : record.incompleteBuckets + [TakeoverRecord.systemFolder]
+        let due = try Set(record.digests.keys).union(volume.buckets()).subtracting(kept)
+        let buckets = due.filter { $0 != TakeoverRecord.systemFolder }.sorted()
+        try confirm("Delete MinIO's files of \(buckets.count) bucket(s)? There is no way back to MinIO then.")
+        try requireUnchanged(volume, isThorough: true, progress: progress)
+        record.deleting = due.sorted()
+        try record.save()
+        try noteFreed(buckets, of: volume)
+        let removal = VolumeRemoval(volume)
+        var remaining: [String] = []
+        for bucket in buckets {
+            progress.say("Deleting MinIO's files of \(bucket)")
+            remaining += try removal.remove(bucket: bucket)
+        }
+        if kept.isEmpty { remaining += try removal.removeSystemFiles() }
+        record.digests = record.digests.filter { !due.contains($0.key) }
+        record.deleting = []
+        // A folder that a start script makes again is a new bucket.
+        record.folders.removeAll { name in !record.drives.contains { ClusterDirectory.isDirectory("\($0)/\(name)") } }
+        try record.save()
+        var lines = ["Deleted MinIO's files of \(buckets.count) bucket(s)."]
+        if !remaining.isEmpty { lines.append("These stay, because they hold other files: \(remaining.abridged).") }
+        guard !kept.isEmpty else { return lines }
+        return lines + [
+            "Kept \(kept.abridged), because \(record.omissionCount) object(s) or setting(s) were not copied. `ringfort "
+                + "doctor` names them, and \(record.command("--accept-loss")) gives them up."
+        ]
+    }
+}
