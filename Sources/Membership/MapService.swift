@@ -265,6 +265,24 @@ package final class MapService: Sendable {
         }
     }
 
+    /// Replaces a setting by what `edit` makes of it, unless the map changes meanwhile. `then` gets the new value.
+    package func edit(
+        setting name: String, _ edit: @escaping @Sendable (String) throws -> String,
+        then: @escaping @Sendable (Result<String, any Error>) -> Void
+    ) {
+        changes.submit { [self] state in
+            guard case .active = state, let map else { return then(.failure(StorageFailure(.closing))) }
+            let result = Result {
+                let value = try edit(map.settings[name] ?? "")
+                if value != map.settings[name] ?? "" {
+                    _ = try MapChanger(self).change(.changeSettings([name: value]), checked: Int(clamping: map.version))
+                }
+                return value
+            }
+            then(result)
+        }
+    }
+
     /// Waits for a change under way. Blocks.
     package func close() {
         changes.close()

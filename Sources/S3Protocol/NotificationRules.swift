@@ -19,7 +19,14 @@ package struct NotificationRules: Sendable {
         case read = "ObjectAccessed:Get"
         case headRead = "ObjectAccessed:Head"
 
+        /// MinIO's, and only for rules with its ARNs.
+        case tagging = "ObjectCreated:PutTagging"
+        case untagging = "ObjectCreated:DeleteTagging"
+        case retention = "ObjectCreated:PutRetention"
+        case legalHold = "ObjectCreated:PutLegalHold"
+
         package var isRead: Bool { self == .read || self == .headRead }
+        package var isMinIOsChange: Bool { [.tagging, .untagging, .retention, .legalHold].contains(self) }
     }
 
     package struct Rule: Sendable {
@@ -35,6 +42,17 @@ package struct NotificationRules: Sendable {
         package var minioID: [UInt8]? {
             let parts = arn.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
             return parts.count == 6 && parts[1].elementsEqual("minio".utf8) ? Array(parts[4]) : nil
+        }
+
+        /// What the rule calls an event; `nil` if it does not ask for it. At MinIO, an expiration is a deletion.
+        fileprivate func selected(_ event: Event) -> Event? {
+            if events.contains(event) { return event }
+            let deletion: Event? = event == .expiration ? .deletion : event == .expirationMark ? .deletionMark : nil
+            return deletion.flatMap { events.contains($0) && minioID != nil ? $0 : nil }
+        }
+
+        fileprivate func repeats(_ other: Rule) -> Bool {
+            arn == other.arn && events == other.events && prefix == other.prefix && suffix == other.suffix
         }
 
         /// Whether one thing that happens may be for both.
@@ -79,16 +97,31 @@ package struct NotificationRules: Sendable {
         guard rules.count <= Self.mostRules else {
             throw S3Error(.invalidArgument, "There are more than \(Self.mostRules) notification configurations")
         }
-        guard Set(rules.map(\.id)).count == rules.count else {
+        // MinIO refuses only a rule that is there twice.
+        let amazons = rules.filter { $0.minioID == nil }
+        guard !Self.anyPair(of: amazons, { $0.id == $1.id }) else {
             throw S3Error(.invalidArgument, "Notification configurations have the same Id")
         }
-        for (index, rule) in rules.enumerated() where rules[..<index].contains(where: { $0.overlaps(rule) }) {
+        guard !Self.anyPair(of: amazons, { $0.overlaps($1) }), !Self.anyPair(of: rules, { $0.repeats($1) }) else {
             throw S3Error(
                 .invalidArgument,
                 "Configurations overlap. Configurations on the same bucket cannot share a common event type.")
         }
         self.rules = rules
         self.document = document
+    }
+
+    private static func anyPair(of rules: [Rule], _ test: (Rule, Rule) -> Bool) -> Bool {
+        rules.indices.contains { index in rules[..<index].contains { test($0, rules[index]) } }
+    }
+
+    /// Whether a node of 1.0 could not read them, and would send no events at all.
+    package var areUnknownToRelease1: Bool {
+        let names = document.children.flatMap { $0.all("Event") }.map {
+            String(decoding: $0.trimmedText, as: UTF8.self)
+        }
+        return Self.anyPair(of: rules) { $0.id == $1.id || $0.overlaps($1) }
+            || Event.allCases.contains { $0.isMinIOsChange && names.contains("s3:" + $0.rawValue) }
     }
 
     /// Refuses a rule with two prefixes or two suffixes, of which only the last would count.
@@ -116,7 +149,9 @@ package struct NotificationRules: Sendable {
                 details: [S3Error.Detail("ArgumentName", arnName.text), S3Error.Detail("ArgumentValue", arn)])
         }
         var rule = Rule(id: id, target: Array(target), arn: arn, events: [])
-        for event in element.all("Event") { rule.events.formUnion(try events(event.trimmedText)) }
+        for event in element.all("Event") {
+            rule.events.formUnion(try events(event.trimmedText, ofMinIO: rule.minioID != nil))
+        }
         for filter in element.child("Filter")?.child("S3Key")?.all("FilterRule") ?? [] {
             guard let name = filter.child("Name")?.trimmedText.lowercased, let value = filter.value(of: "Value"),
                 value.count <= longestFilter
@@ -133,11 +168,11 @@ package struct NotificationRules: Sendable {
     }
 
     /// `s3:ObjectCreated:Put`, or `s3:ObjectCreated:*` for all of a kind.
-    private static func events(_ text: [UInt8]) throws(S3Error) -> [Event] {
+    private static func events(_ text: [UInt8], ofMinIO: Bool) throws(S3Error) -> [Event] {
         let name = String(decoding: text, as: UTF8.self)
         let found = Event.allCases.filter { event in
             let kind = event.rawValue.prefix { $0 != ":" }
-            return name == "s3:\(event.rawValue)" || name == "s3:\(kind):*"
+            return (name == "s3:\(event.rawValue)" || name == "s3:\(kind):*") && (ofMinIO || !event.isMinIOsChange)
         }
         guard found.isEmpty else { return found }
         // It is right to ask for them, and nobody would ever hear of one.
@@ -153,11 +188,11 @@ package struct NotificationRules: Sendable {
             details: [S3Error.Detail("ArgumentName", "Event".utf8), S3Error.Detail("ArgumentValue", text)])
     }
 
-    /// Who hears of it: one at most.
-    package func rule(for event: Event, key: [UInt8]) -> Rule? {
-        rules.first { rule in
-            rule.events.contains(event) && key.starts(with: rule.prefix)
-                && key.reversed().starts(with: rule.suffix.reversed())
+    /// The rules that ask for an event, each with its name for it. Only those with MinIO's ARNs can be several.
+    package func matches(_ event: Event, key: [UInt8]) -> [(rule: Rule, event: Event)] {
+        rules.compactMap { rule in
+            guard key.starts(with: rule.prefix), key.reversed().starts(with: rule.suffix.reversed()) else { return nil }
+            return rule.selected(event).map { (rule, $0) }
         }
     }
 }

@@ -188,9 +188,23 @@ struct MinIOServerTests {
         #expect(message.contains(name) && !message.contains("hidden"))
     }
 
+    @Test func aTargetNeedsItsEnableVariable() throws {
+        let prefix = "MINIO_NOTIFY_WEBHOOK_"
+        let environment = [
+            prefix + "ENABLE_MY_HOOK": "on", prefix + "AUTH_TOKEN_MY_HOOK_FILE": "/token", prefix + "ENABLE": "off",
+            prefix + "ENDPOINT_OTHER": "http://h", "MINIO_NOTIFY_KAFKA_ENABLE_A": "on",
+            "MINIO_NOTIFY_NATS_ENABLE": "off",
+            "MINIO_STS_DURATION": "48h",
+        ]
+        let server = try server("server /data", environment, files: ["/token": "t\n"])
+        #expect(server.targets.webhooks == ["MY_HOOK": ["enable": "on", "auth_token": "t"], "_": ["enable": "off"]])
+        #expect(server.targets.unsupported == ["MINIO_NOTIFY_KAFKA_ENABLE_A"])
+        #expect(server.ignored == [prefix + "ENDPOINT_OTHER"] && server.sessionLifetime == 172_800)
+    }
+
     @Test func protectionsThatAreOffAreIgnored() throws {
         let environment = [
-            "MINIO_KMS_AUTO_ENCRYPTION": "off", "MINIO_API_ROOT_ACCESS": "on", "MINIO_STS_DURATION": "7d",
+            "MINIO_KMS_AUTO_ENCRYPTION": "off", "MINIO_API_ROOT_ACCESS": "on", "MINIO_BROWSER_SESSION_DURATION": "7d",
         ]
         #expect(try server("server /data", environment).ignored == environment.keys.sorted())
         #expect(refusal(files: ["/run/secrets/kms_master_key": "k"]).contains("MINIO_KMS_SECRET_KEY"))

@@ -30,7 +30,7 @@ import Testing
     }
 
     private func target(_ rules: NotificationRules, _ event: NotificationRules.Event, _ key: String) -> String? {
-        rules.rule(for: event, key: Array(key.utf8)).map { String(decoding: $0.target, as: UTF8.self) }
+        rules.matches(event, key: Array(key.utf8)).first.map { String(decoding: $0.rule.target, as: UTF8.self) }
     }
 
     @Test func whoHearsOfWhat() throws {
@@ -53,6 +53,21 @@ import Testing
         #expect(try NotificationRules(rules.document).rules.map(\.id) == rules.rules.map(\.id))
         let none = try self.rules()
         #expect(none.rules.isEmpty)
+    }
+
+    @Test func rulesWithMinIOsARNsOverlapAndHaveItsEvents() throws {
+        func queue(_ id: String, _ event: String) -> String {
+            "<QueueConfiguration><Queue>arn:minio:sqs::\(id):webhook</Queue><Event>s3:\(event)</Event></QueueConfiguration>"
+        }
+        let (created, removed) = (queue("a", "ObjectCreated:*"), queue("a", "ObjectRemoved:*"))
+        let all = try rules(created, removed, queue("b", "ObjectCreated:Put"), topic("c", ["s3:ObjectCreated:*"]))
+        #expect([.put, .tagging, .tags].map { all.matches($0, key: [97]).count } == [3, 1, 0])
+        #expect(all.matches(.expirationMark, key: [97]).map(\.event) == [.deletionMark])
+        #expect(all.areUnknownToRelease1)
+        #expect(try rules(queue("a", "ObjectCreated:PutTagging")).areUnknownToRelease1)
+        #expect(try !rules(created, removed).areUnknownToRelease1)
+        #expect(code(created, created) == .invalidArgument)
+        #expect(code(topic("c", ["s3:ObjectCreated:PutTagging"])) == .invalidArgument)
     }
 
     @Test func oneEventIsForOne() {

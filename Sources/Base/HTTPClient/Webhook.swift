@@ -53,26 +53,34 @@ package struct Webhook: Hashable, Sendable, CustomStringConvertible {
     }
 
     private let url: HTTPURL
-    private let token: String?
+    private let authorization: String?
 
     /// A webhook without a token.
     package init(_ url: HTTPURL) {
         self.url = url
-        token = nil
+        authorization = nil
     }
 
     /// Throws if the URL or the bearer token is invalid, or longer than `maxBytes`.
     package init(_ url: String, token: String?, maxBytes: Int = HTTPURL.maxLength) throws(HTTPClientError) {
+        try self.init(url, authorization: token.map { "Bearer " + $0 }, maxBytes: maxBytes)
+        if let token, token.utf8.count > maxBytes || token.utf8.contains(32) { throw Self.invalidToken(maxBytes) }
+    }
+
+    /// The same with the whole value of the `Authorization` header.
+    package init(_ url: String, authorization: String?, maxBytes: Int = HTTPURL.maxLength) throws(HTTPClientError) {
         guard url.utf8.count <= maxBytes, let parsed = HTTPURL(url) else {
             throw HTTPClientError(
                 .invalidRequest,
                 "a webhook is an http or https URL of up to \(maxBytes) bytes, without a user or password")
         }
-        if let token, token.utf8.count > maxBytes || !token.utf8.allSatisfy({ 33..<127 ~= $0 }) {
-            throw HTTPClientError(.invalidRequest, "a token has up to \(maxBytes) ASCII characters, and no spaces")
-        }
+        guard authorization?.utf8.allSatisfy({ 32..<127 ~= $0 }) ?? true else { throw Self.invalidToken(maxBytes) }
         self.url = parsed
-        self.token = token
+        self.authorization = authorization
+    }
+
+    private static func invalidToken(_ maxBytes: Int) -> HTTPClientError {
+        HTTPClientError(.invalidRequest, "a token has up to \(maxBytes) ASCII characters, and no spaces")
     }
 
     /// Only the host and the port.
@@ -89,7 +97,7 @@ package struct Webhook: Hashable, Sendable, CustomStringConvertible {
     /// The request of `post`, for a sender that must not block. Its timeout starts now.
     package func request(_ policy: Policy) -> HTTPClientRequest {
         var request = HTTPClientRequest("POST", url, headers: policy.headers, deadline: .now + policy.timeout)
-        if let token { request.headers.append(HTTPField("Authorization", "Bearer \(token)")) }
+        if let authorization { request.headers.append(HTTPField("Authorization", authorization)) }
         if let limit = policy.maxResponseBytes { request.maxResponseBytes = limit }
         switch policy.addresses {
         case .all: break

@@ -24,6 +24,9 @@ extension ChangeChecks {
 
     private static func checkSettings(_ values: [String: String], in map: ClusterMap) throws {
         if let problem = Setting.problems(in: values).first { throw MapRefusal(problem) }
+        if map.formats < .release1Point1, NotificationTargets.areUnknownToRelease1(in: values) {
+            throw MapRefusal("release 1.0 does not start with such a target: run `ringfort upgrade finish` first")
+        }
         // Proxies would have to go on without them.
         do { _ = try SettingsInForce(map.proxySettings) } catch { throw MapRefusal("\(error)") }
         do { _ = try map.auditSettings } catch { throw MapRefusal("\(error)") }

@@ -73,6 +73,22 @@ package struct MinIOVariables {
         return content
     }
 
+    /// In order, and without `_FILE`.
+    package func names(beginningWith prefix: String) -> [String] {
+        let names = values.keys.filter { $0.hasPrefix(prefix) }
+        return Set(names.map { $0.hasSuffix("_FILE") ? String($0.dropLast("_FILE".count)) : $0 }).sorted()
+    }
+
+    /// The seconds of `MINIO_STS_DURATION`. One that is too short for the dashboard is left for `finish` to refuse.
+    package mutating func takeSessionLifetime() -> UInt64? {
+        let name = "MINIO_STS_DURATION"
+        guard let seconds = values[name].flatMap({ Quantities.seconds($0) }), seconds >= Self.maxSessionSeconds else {
+            return nil
+        }
+        used.insert(name)
+        return UInt64(min(seconds, 365 * 86_400))
+    }
+
     /// A variable that is `on` unless it says otherwise.
     package mutating func takeSwitch(_ name: String) throws -> Bool {
         guard let value = try take(name) else { return true }

@@ -19,6 +19,8 @@ package final class EventSource: Sendable {
         /// Whether the bucket's lifecycle rules act, and not a client.
         var isLifecycle = false
         var userAgent: [UInt8] = []
+        /// The name with which a user of `mc admin` signs in.
+        var minioName: [UInt8]?
 
         /// The store itself.
         static func own(isLifecycle: Bool) -> Origin {
@@ -41,6 +43,8 @@ package final class EventSource: Sendable {
         var etag: [UInt8]?
         var size: Int64?
         var metadata: ObjectMetadata?
+        /// Whether listeners get the metadata too. They see that of new objects only.
+        var showsMetadata = true
     }
 
     let origin: Origin
@@ -58,7 +62,9 @@ package final class EventSource: Sendable {
         self.peers = peers
     }
 
-    func hasRule(for event: NotificationRules.Event, key: [UInt8]) -> Bool { rules?.rule(for: event, key: key) != nil }
+    func hasRule(for event: NotificationRules.Event, key: [UInt8]) -> Bool {
+        rules?.matches(event, key: key).isEmpty == false
+    }
 
     /// Whether new objects with this key are replicated to other buckets.
     func isCopied(_ key: [UInt8]) -> Bool {
@@ -84,10 +90,12 @@ package final class EventSource: Sendable {
     /// - Parameters:
     ///   - written: the time of the write.
     ///   - isReplica: whether another site has made the change, which is then copied no further.
+    ///   - knowsMinIO: whether every node sends MinIO's records to the rules with its ARNs.
     ///   - now: returns times that no other event has.
     func events(
         _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject, at written: Timestamp,
-        date: ObjectDate, isReplica: Bool = false, targets: NotificationTargets? = nil, now: () -> Timestamp
+        date: ObjectDate, isReplica: Bool = false, targets: NotificationTargets? = nil, knowsMinIO: Bool = true,
+        now: () -> Timestamp
     ) -> [WaitingEvent] {
         var event = event
         if origin.isLifecycle {
@@ -96,19 +104,38 @@ package final class EventSource: Sendable {
         }
         let orders = isReplica ? [] : orders(for: event, key: target.object, version: subject.version)
         var all = orders.map { WaitingEvent(target: ReplicaOrder.target, time: now(), record: $0.record) }
-        if let rule = rules?.rule(for: event, key: target.object) {
-            let record = record(event, of: target, subject, at: written, date: date, rule: rule.id)
+        for (rule, selected) in rules?.matches(event, key: target.object) ?? [] {
             let name = targets?.name(for: rule) ?? rule.target
-            all.append(WaitingEvent(target: name, time: now(), record: JSONValue.object([record]).encoded))
+            guard !all.contains(where: { $0.target == name }), knowsMinIO || selected == event && !event.isMinIOsChange
+            else { continue }
+            let document =
+                rule.minioID != nil && knowsMinIO
+                ? minioRecord(selected, of: target, subject, at: written, date: date)
+                : JSONValue.object([record(event, of: target, subject, at: written, date: date, rule: rule.id)]).encoded
+            all.append(WaitingEvent(target: name, time: now(), record: document))
         }
         return all
     }
 
+    private func minioRecord(
+        _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject, at time: Timestamp,
+        date: ObjectDate
+    ) -> [UInt8] {
+        // The notification has its own name, which may be one that listeners do not get.
+        var live = subject.liveEvent(.put, of: target, at: time, date: date)
+        live.sender = origin.sender
+        if let name = origin.minioName { live.sender?.principal = String(decoding: name, as: UTF8.self) }
+        let whole = live.notification(name: "s3:" + event.rawValue).encoded
+        guard whole.count > CompressedItem.maxStoredLength else { return whole }
+        live.metadata = nil
+        return live.notification(name: "s3:" + event.rawValue).encoded
+    }
+
     private func orders(for event: NotificationRules.Event, key: [UInt8], version: VersionID?) -> [ReplicaOrder] {
         // Deleted versions stay in other buckets, and so does what the lifecycle rules of this one delete.
-        guard let replication, ![.deletion, .expiration, .expirationMark].contains(event), !event.isRead else {
-            return []
-        }
+        guard let replication, ![.deletion, .expiration, .expirationMark].contains(event), !event.isRead,
+            !event.isMinIOsChange
+        else { return [] }
         let leavesStatus = replication.remoteRules(for: key).contains { $0.tags.isEmpty }
         return replication.rules(for: key).filter { event != .deletionMark || $0.copiesMarks }.map {
             ReplicaOrder($0, key: key, version: version, leavesStatus: leavesStatus)
@@ -123,7 +150,7 @@ package final class EventSource: Sendable {
         func text(_ bytes: some Sequence<UInt8>) -> JSONValue { .string(String(decoding: Array(bytes), as: UTF8.self)) }
         func object(_ members: JSONMember?...) -> JSONValue { .object(members.compactMap { $0 }) }
         let about = object(
-            JSONMember("key", text(Self.encoded(target.object))),
+            JSONMember("key", text(EventFields.formEncoded(target.object))),
             subject.size.map { JSONMember("size", .integer(Int($0))) },
             subject.etag.map { JSONMember("eTag", text($0)) },
             subject.version.map { JSONMember("versionId", text($0.s3Text)) },
@@ -160,11 +187,6 @@ package final class EventSource: Sendable {
         ]
         return JSONValue.object(members.map { JSONMember($0, .string(String(decoding: $1, as: UTF8.self))) }).encoded
     }
-
-    /// Encodes a key as a form does: `red+flower.jpg`.
-    private static func encoded(_ key: [UInt8]) -> [UInt8] {
-        PercentEncoding.encoded(key).replacing(Array("%20".utf8), with: [UInt8(ascii: "+")])
-    }
 }
 
 extension EventSource.Subject {
@@ -175,6 +197,22 @@ extension EventSource.Subject {
         let type = metadata.storedType
         let etag = type.manifest?.etag ?? ByteText.hex(md5)
         self.init(version: version, etag: etag, size: type.size(of: size), metadata: metadata)
+    }
+
+    /// An object that has been read, or whose tags or lock have changed.
+    init(existing object: ObjectHead, version: VersionID?) {
+        self.init(object.metadata, version: version, md5: object.etag, size: object.size)
+        showsMetadata = false
+        if case .customer? = object.bodyLock?.method { metadata = nil }
+    }
+
+    func liveEvent(_ name: LiveEvent.Name, of key: ObjectTarget, at time: Timestamp, date: ObjectDate) -> LiveEvent {
+        var event = LiveEvent(name, account: key.account, bucket: key.container, key: key.object, at: time, date: date)
+        event.size = size.map { Int(clamping: $0) }
+        event.etag = etag.map { String(decoding: $0, as: UTF8.self) }
+        event.version = version.map { String(decoding: $0.s3Text, as: UTF8.self) }
+        event.metadata = metadata?.minioFields
+        return event
     }
 }
 

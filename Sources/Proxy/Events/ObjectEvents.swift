@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import NIOCore
 import S3Protocol
 import StorageWire
@@ -39,13 +40,17 @@ struct ObjectEvents {
         _ event: NotificationRules.Event, about subject: EventSource.Subject = EventSource.Subject(),
         at time: Timestamp? = nil, attempts: Int = 3
     ) async throws(OperationError) {
+        var subject = subject
+        // Only a client that has the key may read the metadata of an SSE-C object.
+        if case .customer? = plan.encryption { subject.metadata = nil }
         publish(event, subject, at: time)
         guard let source = plan.events else { return }
         let time = time ?? loop.timestamps.next()
         for attempt in 1... {
             let events = source.events(
                 event, of: plan.key, subject, at: time, date: loop.date(of: time), isReplica: plan.replicaOrigin != nil,
-                targets: loop.settings?.notifications, now: { loop.timestamps.next() })
+                targets: loop.settings?.notifications, knowsMinIO: loop.cluster.formats >= .release1Point1,
+                now: { loop.timestamps.next() })
             do throws(OperationError) {
                 for waiting in events { try await queue.add(waiting) }
             } catch {
@@ -56,7 +61,7 @@ struct ObjectEvents {
             break
         }
         // A deletion is announced before it happens, which is too early for replication to look at the key.
-        if event != .deletion, !event.isRead { try await queueForRemotes() }
+        if event != .deletion, !event.isRead, !event.isMinIOsChange { try await queueForRemotes() }
     }
 
     private var queue: EventQueue { EventQueue(loop, beside: plan.key) }
@@ -90,25 +95,19 @@ struct ObjectEvents {
             case .deletionMark, .expirationMark: .deleteMarker
             case .read: .get
             case .headRead: .head
-            // `ObjectPermit.publish(change:of:)` has the object's size, which these events need.
+            case .tagging: .tagging
+            case .untagging: .untagging
+            case .retention: .retention
+            case .legalHold: .legalHold
             case .tags, .tagsRemoval, .accessControlList: nil
             }
-        if let name { publish(as: name, subject, at: time) }
-    }
-
-    func publish(as name: LiveEvent.Name, _ subject: EventSource.Subject, at time: Timestamp?) {
         let key = plan.key
-        guard plan.agent != nil, key.object.first != 0, let hub = loop.listeners,
+        guard let name, plan.agent != nil, key.object.first != 0, let hub = loop.listeners,
             hub.wants(name, account: key.account, bucket: key.container, key: key.object)
         else { return }
         let time = time ?? loop.timestamps.next()
-        var event = LiveEvent(
-            name, account: key.account, bucket: key.container, key: key.object, at: time, date: loop.date(of: time))
-        event.size = subject.size.map { Int(clamping: $0) }
-        event.etag = subject.etag.map { String(decoding: $0, as: UTF8.self) }
-        event.version = subject.version.map { String(decoding: $0.s3Text, as: UTF8.self) }
-        // Only a client that has the key may read the metadata of an SSE-C object.
-        if case .customer? = plan.encryption {} else { event.metadata = subject.metadata?.minioFields }
+        var event = subject.liveEvent(name, of: key, at: time, date: loop.date(of: time))
+        if !subject.showsMetadata { event.metadata = nil }
         event.sender = plan.events?.origin.sender
         hub.publish(event)
     }

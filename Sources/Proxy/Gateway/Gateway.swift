@@ -1,5 +1,5 @@
 package import Access
-import Daemon
+package import Daemon
 package import HTTPServer
 package import Logging
 package import NIOCore
@@ -21,6 +21,8 @@ package final class Gateway: Sendable {
     let userPolicies = UserPolicies()
     package let policySubjects: PolicySubjects
     package let issuerKeys = IssuerKeys()
+    /// Set on a node of `minio server`.
+    package let minio = SharedFunction<MinIOControls>()
     let storedDocuments: StoredDocumentReports
     let accessLog: AccessLog
     let audit: (any AuditSink)?

@@ -95,7 +95,7 @@ extension STSRoute {
         "GetCallerIdentity": .caller(STSSessions.getCallerIdentity),
         "GetSessionToken": .ownSession(STSSessions.getSessionToken),
         "GetFederationToken": .federation(STSSessions.getFederationToken),
-        "AssumeRole": .role(STSSessions.assumeRole),
+        "AssumeRole": .role(STSSessions.assumeRole, withoutRole: STSSessions.assumeOwnRights),
         webIdentityAction: .webIdentity(STSSessions.assumeRoleWithWebIdentity),
     ]
 }

@@ -11,7 +11,7 @@ import SwiftAPI
 ///
 /// This is the only file that knows all APIs.
 package final class ProxyRouter: HTTPApplication {
-    private let gateway: Gateway
+    package let gateway: Gateway
     private let routers: [ObjectIdentifier: LoopRouter]
     /// Takes requests for `internalPath` and below: what nodes ask of each other before they share a key.
     private let internalHandler: (@Sendable (RequestHead, HTTPExchange) -> any HTTPRequestHandler)?

@@ -193,7 +193,7 @@ class NotificationTests(S3TestCase):
         self.assertEqual(mc("find", bucket, "--tags", "color=red").split(), [f"{bucket}/a"])
         self.assertEqual(mc("find", bucket, "--metadata", "X-Amz-Meta-Size=small").split(), [f"{bucket}/a"])
         self.get("a")
-        eventually(lambda: ("ObjectAccessed:Get", "a") in self.names(), "the read is reported")
+        eventually(lambda: ("s3:ObjectAccessed:Get", "a") in self.names(), "the read is reported")
         mc("ilm", "rule", "add", "--noncurrent-expire-newer", "1", "--expire-delete-marker", bucket)
         eventually(lambda: len(self.bucket.list_object_versions(Prefix="a")["Versions"]) == 2, "one old version stays")
 

@@ -21,6 +21,9 @@ package struct MinIOServer {
     package let wrappingKey: WrappingKey?
     package let region: String?
     package let hasPublicMetrics: Bool
+    package let targets: MinIOTargets
+    /// Of the sessions of AssumeRole, in seconds.
+    package let sessionLifetime: UInt64?
     /// Whether other machines can reach either port.
     private var isExposed = false
     /// `nil` without a dashboard.
@@ -64,6 +67,8 @@ package struct MinIOServer {
             try variables.take("MINIO_SITE_REGION") ?? variables.take("MINIO_REGION_NAME")
             ?? variables.take("MINIO_REGION")
         hasPublicMetrics = try variables.take("MINIO_PROMETHEUS_AUTH_TYPE")?.lowercased() == "public"
+        targets = try MinIOTargets(&variables)
+        sessionLifetime = variables.takeSessionLifetime()
         redirectsBrowsers = try variables.takeSwitch("MINIO_BROWSER_REDIRECT")
         try readAddresses(line, &variables)
         try findCertificates(line, homes: homes, read: read)
@@ -72,7 +77,8 @@ package struct MinIOServer {
         settings[Self.corsSetting] = try variables.take("MINIO_API_CORS_ALLOW_ORIGIN")
         settings[Self.uploadExpirySetting] = try variables.take("MINIO_API_STALE_UPLOADS_EXPIRY").map { text in
             guard let seconds = Quantities.wholeSeconds(text), seconds > 0 else {
-                throw CommandError("MINIO_API_STALE_UPLOADS_EXPIRY is a duration such as 24h, not \(text.debugDescription)")
+                throw CommandError(
+                    "MINIO_API_STALE_UPLOADS_EXPIRY is a duration such as 24h, not \(text.debugDescription)")
             }
             return "\(seconds)"
         }

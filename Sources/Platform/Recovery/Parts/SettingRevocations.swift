@@ -64,8 +64,8 @@ struct SettingRevocations {
             let added = entries(later, ",").filter { !old.contains($0) }
             return added.isEmpty ? own : (old + added).joined(separator: ",")
         case .readOnlyExcept, .rateLimitExempt, .openIDNetworks, .imageNetworks, .websiteDomains, .syncHosts,
-            .syncRealms, .notificationTargets:
-            let separator: Character = setting == .syncRealms || setting == .notificationTargets ? ";" : ","
+            .syncRealms, .notificationTargets, .variableTargets:
+            let separator: Character = setting.form == .realms || setting.form == .targets ? ";" : ","
             let (old, new) = (entries(own, separator), entries(later, separator))
             let kept = old.filter { new.contains($0) }
             return kept == old ? own : kept.joined(separator: String(separator))

@@ -61,7 +61,7 @@ package enum StoreState {
 
     private static let contactingTheOutside: Set<Setting> = [
         .auditForward, .cloudBroker, .hostNamesAliases, .imageCatalog, .imageNetworks, .notificationTargets,
-        .openIDNetworks, .syncCurrent, .syncHosts, .syncRealms,
+        .openIDNetworks, .syncCurrent, .syncHosts, .syncRealms, .variableTargets,
     ]
 
     private static let ofTheCloud: Set<Setting> = [

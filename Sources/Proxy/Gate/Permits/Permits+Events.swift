@@ -13,6 +13,10 @@ extension ProxyRequest {
             principal: requester.name ?? Array("Anonymous".utf8), address: exchange.remoteAddress?.ipAddress ?? "",
             requestID: transactionID)
         origin.userAgent = head.value(of: "user-agent").map { Array($0.prefix(Self.maxUserAgentLength)) } ?? []
+        if let user = requester.signer?.user, user.account == MinIORootUser.account {
+            let isRoot = user.name == MinIORootUser.name
+            origin.minioName = isRoot ? MinIORootUser.keyID(inPath: user.path) : EscapedName.decode(user.name)
+        }
         return origin
     }
 }
@@ -28,21 +32,21 @@ extension ObjectPermit {
     /// Has a change replicated to other sites.
     package func queueForRemotes() async throws { try await events.queueForRemotes() }
 
-    /// Notifies listeners that the tags or a lock of the object have changed.
-    package func publish(change name: LiveEvent.Name, of object: ObjectHead) {
-        guard events.isWatched else { return }
-        var subject = EventSource.Subject(
-            ObjectMetadata(contentType: object.contentType), version: responseVersion, md5: object.etag,
-            size: object.size)
-        subject.metadata = nil
-        events.publish(as: name, subject, at: nil)
+    /// Sends MinIO's event for a change of the object's tags or lock.
+    package func notify(change event: NotificationRules.Event, of object: ObjectHead) async throws {
+        guard events.isWatched || plan.events?.hasRule(for: event, key: key) == true else { return }
+        try await events.announce(event, about: EventSource.Subject(existing: object, version: responseVersion))
     }
 
     /// Reports a GET or a HEAD. The read goes on if its event cannot be stored, such as on a full disk.
-    func reportRead(etag: [UInt8], size: UInt64?) async {
+    func reportRead(of object: ObjectHead, etag: [UInt8], size: UInt64?) async {
         let event: NotificationRules.Event = request.head.method == .head ? .headRead : .read
         guard events.isWatched || plan.events?.hasRule(for: event, key: key) == true else { return }
-        let subject = EventSource.Subject(version: responseVersion, etag: etag, size: size.map { Int64(clamping: $0) })
+        var subject = EventSource.Subject(existing: object, version: responseVersion)
+        subject.etag = etag
+        subject.size = size.map { Int64(clamping: $0) }
+        // Behind a symlink, the metadata is that of an object in a bucket with other readers.
+        if object.container != target.container || object.account != target.account { subject.metadata = nil }
         try? await events.announce(event, about: subject, attempts: 1)
     }
 

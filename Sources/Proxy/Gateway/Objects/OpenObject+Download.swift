@@ -62,7 +62,9 @@ extension OpenObject {
     package func send(_ content: Content, _ headers: consuming ResponseHeaders, status: HTTPStatus = .ok) async throws
         -> ProxyResponse
     {
-        if permit.plan.events != nil, status == .ok { await permit.reportRead(etag: view.etag, size: view.size) }
+        if permit.plan.events != nil, status == .ok {
+            await permit.reportRead(of: head, etag: view.etag, size: view.size)
+        }
         var (status, range) = (status, 0..<(view.size ?? UInt64(Int64.max)))
         switch content {
         case .whole: break

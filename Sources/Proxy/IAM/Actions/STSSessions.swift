@@ -50,6 +50,21 @@ enum STSSessions {
         return try begin(session.role, terms, permit)
     }
 
+    /// MinIO's AssumeRole: a session with the caller's own rights, narrowed by a policy.
+    static func assumeOwnRights(_ permit: SessionPermit) throws -> IAMResult {
+        var terms = try permit.form.minioTerms()
+        terms.lifetime = permit.fixedLifetime ?? terms.lifetime
+        terms.managed = try permit.managedPolicies()
+        let credentials = try permit.begin(terms)
+        return IAMResult { xml in
+            xml.add("AssumedRoleUser") { xml in
+                xml.add("Arn", [UInt8]())
+                xml.add("AssumeRoleId", [UInt8]())
+            }
+            xml.add(credentials)
+        }
+    }
+
     static func assumeRoleWithWebIdentity(_ permit: SessionPermit, _ session: RoleSession, _ holder: WebIdentity) throws
         -> IAMResult
     {

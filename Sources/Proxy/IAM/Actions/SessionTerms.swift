@@ -34,6 +34,28 @@ struct FederatedUser {
 
 extension IAMForm {
     private static let maxSessionPolicyLength = 2048
+    /// What fits in a token beside the longest names.
+    private static let maxTranslatedPolicyLength = 5000
+    private static let minioLifetimes: ClosedRange<UInt64> = 900...365 * 86_400
+
+    /// MinIO's limits and its error code. It ignores the session's name and tags.
+    func minioTerms() throws(IAMError) -> SessionTerms {
+        func invalid(_ message: String) -> IAMError { IAMError("InvalidParameterValue", 400, message) }
+        let duration = optional("DurationSeconds") ?? []
+        guard let lifetime = duration.isEmpty ? 3600 : duration.decimal, Self.minioLifetimes ~= lifetime else {
+            throw invalid("DurationSeconds must be between 900 and \(Self.minioLifetimes.upperBound).")
+        }
+        guard let given = optional("Policy"), !given.isEmpty else { return SessionTerms(lifetime: lifetime) }
+        let compact = JSONDocument.compacted(given)
+        let policy = JSONDocument.compacted(MinIOPolicy.translate(userPolicy: compact))
+        guard compact.count <= Self.maxSessionPolicyLength, policy.count <= Self.maxTranslatedPolicyLength else {
+            throw invalid(
+                "Policy has at most \(Self.maxSessionPolicyLength) bytes without whitespace, and "
+                    + "\(Self.maxTranslatedPolicyLength) with the actions and resources that it implies.")
+        }
+        do { try UserPolicy.check(policy) } catch { throw invalid(error.message) }
+        return SessionTerms(lifetime: lifetime, policy: policy)
+    }
 
     func roleTerms(allowsClaims: Bool) throws -> SessionTerms {
         SessionTerms(

@@ -41,7 +41,7 @@ final class AdminCall: APICall {
         endsCredential = admin.onlyEndsCredential
         try await request.audit.waitIfRecorded()
         try await request.gate.confirmUnchanged()
-        guard var result = try await route.run(admin)?.encoded else { return request.response(route.status) }
+        guard var result = try await route.run(admin) else { return request.response(route.status) }
         if route.sealing.coversResponse { result = try await transform(result, seals: true, for: signer, request) }
         let type: StaticString = route.sealing.coversResponse ? "application/octet-stream" : "application/json"
         return request.response(route.status, contentType: type, body: ByteBuffer(bytes: result))
@@ -76,7 +76,7 @@ final class AdminCall: APICall {
         }
         throw .unsupported(
             "Ringfort does not support \(SavedText.quoted(request.path)). Of `mc admin` it has info, user, group, "
-                + "policy and accesskey; see `ringfort --help` for the rest.")
+                + "policy, accesskey and config notify_webhook; see `ringfort --help` for the rest.")
     }
 
     private func readBody(of request: ProxyRequest, promised: PayloadPromise) async throws -> [UInt8] {
@@ -112,6 +112,8 @@ final class AdminCall: APICall {
 
     func beginHeaders(_ headers: inout ResponseHeaders, of request: ProxyRequest) {
         headers.append("x-amz-request-id", bytes: request.transactionID)
+        // Without it, `mc` asks for a restart.
+        if form?.action == AdminConfiguration.updateAction { headers.append("x-minio-config-applied", "true") }
     }
 
     func response(to request: ProxyRequest, for error: any Error) -> ProxyResponse {

@@ -14,11 +14,19 @@ struct AdminRoute: Sendable {
         var coversResponse: Bool { self == .response || self == .both }
     }
 
-    let run: Handler
+    /// Returns the bytes of the response's body.
+    let run: @Sendable (AdminRequest) async throws -> [UInt8]?
     let sealing: Sealing
     let status: HTTPStatus
 
     private init(_ run: @escaping Handler, sealing: Sealing = .neither, status: HTTPStatus = .ok) {
+        self.init(text: { try await run($0)?.encoded }, sealing: sealing, status: status)
+    }
+
+    private init(
+        text run: @escaping @Sendable (AdminRequest) async throws -> [UInt8]?, sealing: Sealing,
+        status: HTTPStatus = .ok
+    ) {
         self.run = run
         self.sealing = sealing
         self.status = status
@@ -28,6 +36,11 @@ struct AdminRoute: Sendable {
     static let table: [String: AdminRoute] = [
         "GET info": AdminRoute(AdminServer.info),
         "GET datausageinfo": AdminRoute(AdminServer.bucketUsage),
+
+        "GET get-config-kv": AdminRoute(text: AdminConfiguration.get, sealing: .response),
+        "PUT set-config-kv": AdminRoute(text: AdminConfiguration.set, sealing: .request),
+        "DELETE del-config-kv": AdminRoute(text: AdminConfiguration.reset, sealing: .request),
+        "POST service": AdminRoute(AdminConfiguration.restart),
 
         "PUT add-user": AdminRoute(AdminUsers.add, sealing: .request),
         "GET list-users": AdminRoute(AdminUsers.list, sealing: .response),

@@ -87,8 +87,12 @@ struct STSRoute: Sendable {
         }
     }
 
-    static func role(_ handler: @escaping @Sendable (SessionPermit, RoleSession) throws -> IAMResult) -> STSRoute {
+    static func role(
+        _ handler: @escaping @Sendable (SessionPermit, RoleSession) throws -> IAMResult,
+        withoutRole: @escaping @Sendable (SessionPermit) throws -> IAMResult
+    ) -> STSRoute {
         STSRoute { gate in
+            if let permit = try gate.permitWithoutRole() { return try withoutRole(permit) }
             let (permit, session) = try gate.permitRole()
             return try handler(permit, session)
         }

@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import Logging
 import Proxy
 import S3Protocol
@@ -41,6 +42,19 @@ struct STSGate {
         let user = FederatedUser(account: caller.account, name: try form.sessionName("Name", maxLength: 32))
         guard caller.verdict(on: user.arn, as: caller.principal) != .denied else { throw IAMError.accessDenied }
         return (SessionPermit(gateway, form, for: .caller(caller)), user)
+    }
+
+    /// For MinIO's AssumeRole, whose role is absent or a placeholder; `nil` for a request that means Amazon's.
+    ///
+    /// An ARN in an account of this store is no placeholder, so a role that was deleted does not give wider rights.
+    func permitWithoutRole() throws -> SessionPermit? {
+        guard request.standardDialect.isMinIO else { return nil }
+        let caller = try callerWithOwnKey()
+        if let account = try? form.role().account, account == caller.account || users.hasPrincipals(account) {
+            return nil
+        }
+        guard caller.verdict(on: Array("*".utf8), as: caller.principal) != .denied else { throw IAMError.accessDenied }
+        return SessionPermit(gateway, form, for: .caller(caller))
     }
 
     // MARK: Roles
@@ -145,6 +159,9 @@ struct SessionPermit {
 
     /// As they are now.
     var users: UserFile { gateway.users.users(now: gateway.now()) { $0 } }
+
+    /// What the operator has set for MinIO's sessions, in seconds.
+    var fixedLifetime: UInt64? { gateway.minio.value?.sessionLifetime }
 
     private var account: [UInt8] {
         switch subject {

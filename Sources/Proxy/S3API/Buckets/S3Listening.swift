@@ -84,7 +84,7 @@ enum S3Listening {
                     nextPing = exchange.eventLoop.now + ping
                 }
                 let events = try await listener.takeEvents()
-                for event in events { exchange.write(line(["Records": JSONValue.array([record(event)])])) }
+                for event in events { exchange.write(line(["Records": JSONValue.array([event.record])])) }
                 if events.isEmpty { await request.sleep(pollInterval) } else { await request.yield() }
             }
         } catch {
@@ -97,41 +97,7 @@ enum S3Listening {
         return request.finishResponse(.ok)
     }
 
-    private static func line(_ members: KeyValuePairs<String, JSONValue?>) -> ByteBuffer {
-        ByteBuffer(bytes: object(members).encoded + [UInt8(ascii: "\n")])
-    }
-
-    /// Leaves out the members without a value.
-    private static func object(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
-        .object(members.compactMap { name, value in value.map { JSONMember(name, $0) } })
-    }
-
-    /// Unlike Amazon's records, MinIO's have `s3:` before the name, and the key is not encoded.
-    static func record(_ event: LiveEvent) -> JSONValue {
-        func text(_ value: String?) -> JSONValue? { value.map { JSONValue.string($0) } }
-        let metadata = event.metadata.map { fields in
-            JSONValue.object(fields.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) })
-        }
-        let about = object([
-            "key": text(event.key), "size": event.size.map { JSONValue.integer($0) }, "eTag": text(event.etag),
-            "contentType": text(event.metadata?["content-type"]), "userMetadata": metadata,
-            "versionId": text(event.version), "sequencer": text(event.sequencer),
-        ])
-        let bucket = object([
-            "name": text(event.bucket), "ownerIdentity": object(["principalId": text(event.account)]),
-            "arn": text("arn:aws:s3:::" + event.bucket),
-        ])
-        let s3 = object([
-            "s3SchemaVersion": text("1.0"), "configurationId": text("Config"), "bucket": bucket, "object": about,
-        ])
-        let (principal, address) = (text(event.sender?.principal ?? ""), text(event.sender?.address ?? ""))
-        let source = object(["host": address, "port": text(""), "userAgent": text(event.sender?.userAgent ?? "")])
-        return object([
-            "eventVersion": text("2.0"), "eventSource": text("minio:s3"), "awsRegion": text(""),
-            "eventTime": text(event.time), "eventName": text(event.name.rawValue),
-            "userIdentity": object(["principalId": principal]),
-            "requestParameters": object(["principalId": principal, "sourceIPAddress": address]),
-            "responseElements": object(["x-amz-request-id": text(event.sender?.requestID)]), "s3": s3, "source": source,
-        ])
+    private static func line(_ members: KeyValuePairs<String, JSONValue>) -> ByteBuffer {
+        ByteBuffer(bytes: JSONValue.object(members.map { JSONMember($0, $1) }).encoded + [UInt8(ascii: "\n")])
     }
 }

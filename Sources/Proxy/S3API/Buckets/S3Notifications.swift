@@ -1,3 +1,4 @@
+import Daemon
 import HTTPServer
 import NIOCore
 import Proxy
@@ -11,16 +12,19 @@ enum S3Notifications {
         return request.response(xml: try await permit.readHead().notifications?.document.written() ?? empty.finish())
     }
 
-    /// Each destination has to accept a test event, unless the client skips that.
+    /// Each destination has to accept a test event, unless the client skips that. MinIO sends none.
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let rules = try await NotificationRules(S3Document(of: request).xml())
         try rules.checkFilters()
+        guard request.cluster.formats >= .release1Point1 || !rules.areUnknownToRelease1 else {
+            throw S3Error(.invalidArgument, "Overlapping rules and MinIO's events need `ringfort upgrade finish`.")
+        }
         var targets: [(rule: NotificationRules.Rule, target: NotificationTargets.Target)] = []
         for rule in rules.rules {
-            guard let known = request.settings?.notifications, let target = known[known.name(for: rule)] else {
+            guard let target = request.settings?.notifications?.target(of: rule) else {
                 throw invalid(rule, "The destination is none of those that operators have set")
             }
-            if !targets.contains(where: { $0.target == target }) { targets.append((rule, target)) }
+            if rule.minioID == nil, !targets.contains(where: { $0.target == target }) { targets.append((rule, target)) }
         }
         if request.head.value(of: "x-amz-skip-destination-validation")?.isTrueValue != true {
             let now = request.now

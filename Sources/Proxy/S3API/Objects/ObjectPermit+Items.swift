@@ -37,14 +37,14 @@ extension ObjectPermit {
             triesKey = false
             if attribute == .retention || attribute == .hold, id?.isNull ?? true { try await waitUntilLockIsKnown() }
             if let changed = try await update(id, attribute, change) {
-                if let event = event(for: attribute) { publish(change: event, of: changed) }
+                if let event = event(for: attribute) { try await notify(change: event, of: changed) }
                 return changed
             }
             try await followNullVersion()
         }
     }
 
-    private func event(for attribute: ChangeTimes.Attribute?) -> LiveEvent.Name? {
+    private func event(for attribute: ChangeTimes.Attribute?) -> NotificationRules.Event? {
         if attribute == .tags { return request.head.method == .delete ? .untagging : .tagging }
         return attribute == .retention ? .retention : attribute == .hold ? .legalHold : nil
     }

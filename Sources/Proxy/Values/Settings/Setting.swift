@@ -26,6 +26,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case emails = "s3.emails"
     case openIDNetworks = "s3.openid-networks"
     case notificationTargets = "notifications.targets"
+    case variableTargets = "notifications.minio-variables"
     case nameCheckForbidden = "name-check.forbidden"
     case nameCheckLongest = "name-check.longest"
     case nameCheckPattern = "name-check.pattern"
@@ -144,6 +145,8 @@ package enum Setting: String, CaseIterable, Sendable {
             (.addresses, "", "Non-public addresses that accounts' OpenID Connect providers can have, also with http.")
         case .notificationTargets:
             (.targets, "", "Named targets for bucket notifications. Shows tokens and passwords.")
+        case .variableTargets:
+            (.targets, "", "Targets that `minio server` sets from its variables at each start. Shows their tokens.")
         case .nameCheckForbidden: (.characters, "", "Characters that new names must not contain.")
         case .nameCheckLongest: (.length, "0", "The maximum path length for new names, including /v1/.")
         case .nameCheckPattern: (.pattern, "", "Reject new names whose path matches this pattern.")
