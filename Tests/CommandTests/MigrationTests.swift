@@ -161,6 +161,13 @@ struct MigrationTests {
         #expect(found.keys.keys.sorted() == ["K1", "K2"])
     }
 
+    @Test func onlyAVersionWithoutAnIDIsReadUnderACondition() {
+        let entries = [nil, "null", "v1"].map {
+            ObjectEntry(location: S3Location(bucket: "b"), etag: "e", versionID: $0)
+        }
+        #expect(entries.map(\.sameContent.count) == [1, 1, 0])
+    }
+
     @Test func aDryRunLeadsWithItsSummaryAndShowsEveryConflict() {
         var report = MigrationReport(isDryRun: true)
         for number in 0..<3000 { report.differences.add(ImportFinding(kind: .missing, name: "s3://b/\(number)")) }

@@ -14,7 +14,9 @@ import json
 import os
 import pathlib
 import random
+import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import threading
@@ -23,7 +25,7 @@ import unittest
 from botocore.exceptions import ClientError
 from harness import manual, minio
 from harness.mode import full_only
-from harness.operating import Server, s3_client, scratch_directory, sourced
+from harness.operating import Server, make_certificate, s3_client, scratch_directory, sourced
 from harness.remotes import contents
 from harness.ringfort import BINARY, call, ringfort
 from harness.s3 import Bucket
@@ -286,6 +288,77 @@ class MinIOTests(GuideTestCase):
         self.assertEqual(bodies(Bucket(self.administrator(), "files")), {"a": b"hides a/b", "a/b": b"1"})
 
 
+@unittest.skipUnless(minio.PROGRAM and minio.CLIENT, "needs minio and mc")
+class AwkwardMinIOTests(GuideTestCase):
+    """A MinIO with a region and random ETags."""
+
+    def setUp(self):
+        super().setUp()
+        (self.scratch / "bin/mc").symlink_to(minio.CLIENT)
+        self.minio = minio.Server(self.scratch, self.addCleanup, "old-root", "old-root-secret", options=["--no-compat"])
+        old = s3_client(self.minio.port, "old-root", "old-root-secret")
+        self.shell(f"mc alias set old http://127.0.0.1:{self.minio.port} old-root old-root-secret")
+        self.shell("mc mb old/archive old/info; mc version enable old/info")
+        for bucket in ("archive", "info"):
+            old.put_object(Bucket=bucket, Key="sound", Body=LARGE)
+        upload = Upload(Bucket(old, "info"), "parts")
+        upload.send(1, bytes(PART))
+        upload.send(2, b"end")
+        upload.complete()
+        old.put_object(Bucket="archive", Key="rotten", Body=bytes(3 << 20))
+        (part,) = self.minio.drives[0].glob("archive/rotten/*/part.1")
+        with part.open("r+b") as file:
+            file.seek(2_500_000)
+            file.write(b"damage")
+        statements = [
+            {"Effect": "Allow", "Action": ["s3:GetObject", "s3:PutObject"], "Resource": [f"arn:aws:s3:::{name}/*"]}
+            for name in ["info", *(f"department-{n:048}" for n in range(110))]
+        ]
+        (self.scratch / "large.json").write_text(json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        self.shell("""
+            mc admin policy create old large large.json
+            mc admin user add old ann secret-of-ann
+            mc admin policy attach old large --user ann
+            mc admin config set old site region=eu-old
+        """)
+
+    def check(self, report):
+        self.assertEqual([row["name"].split()[0] for row in report["failures"]], ["s3://archive/rotten"])
+        self.assertIn("3 version(s) whose ETags", " ".join(report["not_checked"]))
+        self.assertEqual(bodies(Bucket(self.administrator(), "archive")), {"sound": LARGE})
+        ann = s3_client(self.store.port, "ann", "secret-of-ann")
+        self.assertEqual(ann.get_object(Bucket="info", Key="parts")["Body"].read(), bytes(PART) + b"end")
+        self.assertEqual(self.administrator().get_bucket_location(Bucket="info")["LocationConstraint"], "eu-old")
+
+    def test_one_bad_item_costs_only_itself(self):
+        self.shell("""
+            mc ilm rule add --expire-days 90000 --prefix a/ old/info
+            mc ilm rule add --expire-days 90001 --expire-all-object-versions old/info
+        """)
+        self.minio.kill()
+        self.minio.start()
+        report = self.migrate("old", status=1)
+        self.check(report)
+        self.assertRegex(" ".join(report["not_moved"]), "^ExpiredObjectAllVersions in .* of the bucket info$")
+        rules = self.administrator().get_bucket_lifecycle_configuration(Bucket="info")["Rules"]
+        self.assertEqual([rule["Expiration"] for rule in rules], [{"Days": 90000}, {"Days": 90001}])
+
+    def test_only_what_was_verified_is_deleted_from_the_drives(self):
+        self.minio.kill()
+        drive = self.minio.drives[0]
+        keys = "MINIO_ROOT_USER=old-root MINIO_ROOT_PASSWORD=old-root-secret"
+        command = f"{keys} ringfort migrate {drive} --delete-source --json"
+        self.check(json.loads(self.shell(command, status=1)))
+        self.assertEqual([(drive / name).exists() for name in ("archive", "info", ".minio.sys")], [True, False, True])
+
+        # The owner gives the damaged object up. The bucket that is gone there stays here.
+        shutil.rmtree(drive / "archive/rotten")
+        self.assertTrue(json.loads(self.shell(command))["source_deletion"]["complete"])
+        self.assertEqual(list(drive.iterdir()), [])
+        root = s3_client(self.store.port, "old-root", "old-root-secret")
+        self.assertEqual(bodies(Bucket(root, "info")), {"sound": LARGE, "parts": bytes(PART) + b"end"})
+
+
 def etag(parts):
     digests = [hashlib.md5(part).digest() for part in parts]
     return (
@@ -316,7 +389,7 @@ class PlainStore(http.server.BaseHTTPRequestHandler):
             body = f"<ListAllMyBucketsResult><Buckets>{bucket}</Buckets></ListAllMyBucketsResult>".encode()
         elif "list-type=2" in query:
             rows = "".join(
-                f"<Contents><Key>{key}</Key><Size>{len(objects[key])}</Size><ETag>{etags[key]}</ETag>"
+                f"<Contents><Key>{key}</Key><Size>{len(objects[key]) + server.padding}</Size><ETag>{etags[key]}</ETag>"
                 f"<LastModified>{server.year}-01-01T00:00:00Z</LastModified></Contents>"
                 for key in sorted(objects)
             )
@@ -347,11 +420,14 @@ class PlainStore(http.server.BaseHTTPRequestHandler):
 
 
 class PlainStoreTests(GuideTestCase):
-    def serve(self, objects):
+    def serve(self, objects, tls=None):
         """Returns its name as a source."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PlainStore)
         server.objects, server.year, server.on_read = objects, 2021, lambda _: None
-        server.product, server.policy = "Plain", None
+        server.product, server.policy, server.padding = "Plain", None, 0
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        address = "https://localhost" if tls else "http://127.0.0.1"
         self.source = server
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
@@ -359,9 +435,23 @@ class PlainStoreTests(GuideTestCase):
         name = f"store{server.server_port}"
         (self.scratch / ".aws").mkdir(exist_ok=True)
         with (self.scratch / ".aws/config").open("a") as file:
-            file.write(f"[profile {name}]\nendpoint_url = http://127.0.0.1:{server.server_port}\n")
+            file.write(f"[profile {name}]\nendpoint_url = {address}:{server.server_port}\n")
             file.write("aws_access_key_id = key\naws_secret_access_key = secret\n")
         return name
+
+    def test_a_private_authority_and_a_lack_of_room(self):
+        _, certificate, _, key = make_certificate(self.scratch, 1)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        source = self.serve({"a": b"1"}, tls)
+        self.assertIn("in SSL_CERT_FILE", self.shell(f"ringfort migrate {source} 2>&1", status=1))
+        self.shell(f"mkdir -p .mc/certs/CAs; cp {certificate} .mc/certs/CAs")
+
+        self.source.padding = 1 << 49
+        self.assertIn("the store has room for", self.shell(f"ringfort migrate {source} 2>&1", status=1))
+        self.assertEqual(self.administrator().list_buckets()["Buckets"], [])
+        self.source.padding = 0
+        self.assertEqual(self.migrate(source)["objects"]["imported"], 1)
 
     def test_a_public_policy_from_amazon_waits_for_the_accounts_block(self):
         source = self.serve({"a": b"1"})
@@ -398,6 +488,9 @@ class PlainStoreTests(GuideTestCase):
         self.assertEqual(bodies(files), expected)
         self.migrate(f"{source} --max-delete 2")
         self.assertEqual(bodies(files), {"ours": b"x"})
+        objects["damaged"] = b"1"
+        self.migrate(f"{source} --skip etags")
+        self.assertEqual(bodies(files), {"ours": b"x", "damaged": b"?"})
 
         # Whoever may only write objects cannot backdate one, or pass it off as a copy.
         statement = {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::files/*"}
