@@ -342,11 +342,10 @@ extension ClusterMap {
     /// The first map of a cluster: one node that has all devices of the rings.
     ///
     /// - Parameter policies: names of its storage policies, the default first; without any it has `MapPolicy.first`.
-    /// - Parameter erasure: the code of a further policy, which is then the default.
     /// - Throws: `MapRefusal` when the rings do not agree on their devices.
     package static func first(
         clusterID: String, node: MapNode, builders: PerRing<RingBuilder>, policies: [String] = [],
-        disks: [String: DiskFacts] = [:], erasure: ErasureScheme? = nil,
+        disks: [String: DiskFacts] = [:],
         encryptsLinks: Bool = false, now: Int = 0
     ) throws(MapRefusal) -> ClusterMap {
         var devices: [Int: MapDevice] = [:]
@@ -371,9 +370,6 @@ extension ClusterMap {
         try map.move(node.id, node.host, node.storagePort, node.apiPort)
         if let first = policies.first { map.policies = [MapPolicy(name: first, isDefault: true)] }
         for name in policies.dropFirst() { try map.add(MapPolicy(name: name), replicas: nil, now: now) }
-        if let erasure {
-            try map.add(MapPolicy(name: "erasure", isDefault: true, erasure: erasure), replicas: nil, now: now)
-        }
         try map.applyClasses(now: now)
         guard map.listingsAreOnSSDs else { return map }
         // There is no data yet, so all replicas can move at once.

@@ -81,7 +81,7 @@ extension ClusterMap {
     /// Adds a policy with a ring of its own over the devices of its class, or all. Nothing moves: it has no data yet.
     ///
     /// - Parameter replicas: `nil` for as many as the first policy has.
-    mutating func add(_ policy: MapPolicy, replicas: Int?, now: Int) throws(MapRefusal) {
+    package mutating func add(_ policy: MapPolicy, replicas: Int?, now: Int) throws(MapRefusal) {
         guard policies.count < Limit.policies else {
             throw MapRefusal("a cluster has at most \(Limit.policies) storage policies")
         }

@@ -209,8 +209,11 @@ struct UpCommand: ServingCommand {
         do {
             var map = try ClusterMap.first(
                 clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
-                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, erasure: erasure,
-                encryptsLinks: encrypt ?? true, now: Int(WallClock.system.seconds))
+                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, encryptsLinks: encrypt ?? true, now: Int(WallClock.system.seconds))
+            if let erasure {
+                let coded = MapPolicy(name: "erasure", isDefault: true, erasure: erasure)
+                try map.add(coded, replicas: nil, now: Int(WallClock.system.seconds))
+            }
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
