@@ -129,8 +129,7 @@ package struct MinIOStart {
             ([key.name] + former.filter { ![key.name, Setting.noStoreKey].contains($0) }).joined(separator: ",")
         }
         let changed = settings.filter { member.map.map?.settings[$0.key] != $0.value }
-        guard !changed.isEmpty else { return }
-        do { _ = try MapChanger(member.map).change(.changeSettings(changed)) } catch {
+        do { if !changed.isEmpty { _ = try MapChanger(member.map).change(.changeSettings(changed)) } } catch {
             throw CommandError(
                 "cannot apply the variables to \(changed.keys.sorted().joined(separator: ", ")): \(error)")
         }
@@ -143,6 +142,7 @@ package struct MinIOStart {
 
     /// Completes the store, and lets clients in. The node must serve already.
     package func admitClients(to member: Member, _ places: MemberPlaces, process: ServerProcess) throws {
+        try applyTargets(to: member, logger: process.logger)
         try applySettings(to: member)
         guard let proxy = member.proxy else { return }
         func listen(_ host: String, _ port: Int, _ application: any HTTPApplication, _ settings: HTTPConfiguration)
