@@ -539,7 +539,7 @@ let package = Package(
             "CommandTests",
             [
                 "Access", "CloudCommands", "ClusterCommands", "CommandKit", "Daemon", "HTTPClient", "JSON", "LocalNode",
-                "ObjectClient", "PlatformKit", "S3Protocol", "StorageWire", arguments,
+                "ObjectClient", "PlatformKit", "S3Protocol", "StorageWire", "MinIOStorage", "CMinIOStorage", arguments,
             ]),
         tests("LaunchTests", ["JSON", "Launch", "PlatformKit", "ServiceAPI"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
@@ -627,7 +627,7 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
     ]
     package.targets.append(
         .executableTarget(
-            name: "Fuzz", dependencies: fuzzed.map { .byName(name: $0) } + ["XML", nioCore, logging],
+            name: "Fuzz", dependencies: fuzzed.map { .byName(name: $0) } + ["XML", "CMinIOStorage", nioCore, logging],
             path: "Tests/Fuzz", exclude: ["run.py", "seeds.py"], swiftSettings: settings,
             linkerSettings: [.unsafeFlags(["-sanitize=fuzzer,address"])]))
     for target in package.targets where target.swiftSettings != nil {
@@ -639,6 +639,9 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
         if fuzzed.contains(target.name) { flags += ["-enable-testing", sanitizers] }
         target.swiftSettings?.append(.unsafeFlags(flags))
     }
+    package.targets.first { $0.name == "CMinIOStorage" }?.cSettings = [
+        .unsafeFlags(["-fsanitize=fuzzer-no-link,address"])
+    ]
 }
 
 // `make quick` keeps one test target and what it needs, because SwiftPM would link all tests after every change.

@@ -95,6 +95,12 @@ bench-commands: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Commands/bench.py $(ARGS)
 
+# `ringfort migrate DIRECTORY` beside `mc mirror`. `make bench-migration ARGS="--drives 6"`.
+.PHONY: bench-migration
+bench-migration: release
+	scripts/install-dependencies ci
+	.venv/bin/python benchmarks/Migration/drives.py $(ARGS)
+
 # CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
 bench-compression: release
 	python3 benchmarks/Compression/bench.py $(ARGS)

@@ -183,6 +183,34 @@ def cluster_maps():
     return [file[start : start + int.from_bytes(file[start - 4 : start])]]
 
 
+def minio_files():
+    """Lists of versions, an older `xl.meta` with inline data, and the other files of a drive."""
+
+    def pack(value):
+        if isinstance(value, int):
+            return bytes([value]) if value < 128 else b"\xce" + value.to_bytes(4)
+        if isinstance(value, list):
+            return bytes([0x90 + len(value)]) + b"".join(map(pack, value))
+        if isinstance(value, dict):
+            return bytes([0x80 + len(value)]) + b"".join(pack(name) + pack(item) for name, item in value.items())
+        data = value.encode() if isinstance(value, str) else value
+        return b"\xc5" + len(data).to_bytes(2) + data
+
+    fields = {"ID": bytes(16), "DDir": bytes(range(16)), "MTime": 1, "EcAlgo": 1, "CSumAlgo": 1, "EcM": 1, "Size": 3}
+    fields |= {"EcBSize": 1 << 20, "EcIndex": 1, "EcDist": [1, 2], "PartNums": [1, 2], "PartSizes": [1, 2]}
+    fields |= {"MetaUsr": {"etag": "1"}, "MetaSys": {"x-minio-internal-crc": b"\x08abcd"}}
+    compressed = fields | {"MetaSys": {"x-minio-internal-compression": "s2"}, "PartASizes": [5, 6]}
+    marker = {"Type": 2, "DelObj": {"ID": bytes(range(16)), "MTime": 2}}
+    versions = [{"Type": 1, "V2Obj": fields}, {"Type": 1, "V2Obj": compressed}, marker]
+    header = b'{"kmskey":"%s","algorithm":"AES-256-GCM","nonce":"AAAAAAAAAAA="}' % (b"A" * 104)
+    return [b"\3\3\1" + pack(b"") + pack(pack(version)) for version in versions] + [
+        b"XL2 \1\0\1\0" + pack(pack({"Versions": versions})) + b"\1" + pack({"null": bytes(35)}),
+        pack({"Name": "a", "Created": b"\5" + bytes(12), "LockEnabled": 1, "PolicyConfigJSON": "{}"}),
+        b'{"format":"xl","id":"a","xl":{"version":"3","this":"b","sets":[["b","c"]]}}',
+        b"\1" + len(header).to_bytes(4, "little") + header + bytes(20),
+    ]
+
+
 def requests():
     texts = literals("Tests/HTTPServerTests/*", like=rb"\r\n")
     head = b"PUT /a HTTP/1.1\r\nHost: h\r\n"
@@ -216,4 +244,5 @@ TARGETS = {
     "device-log": (log_records, None),
     "ring": (rings, "Ring/**/*"),
     "cluster-map": (cluster_maps, "ClusterMap/*"),
+    "minio-drive": (minio_files, "MinIOStorage/**/*"),
 }

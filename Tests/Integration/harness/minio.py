@@ -20,13 +20,18 @@ CLIENT = shutil.which("mc", path=INSTALLED)
 class Server:
     """It can be killed, and started again on the same port."""
 
-    def __init__(self, scratch, add_cleanup, user, password, program=PROGRAM, drives=1, options=()):
+    def __init__(
+        self, scratch, add_cleanup, user, password, program=PROGRAM, drives=1, options=(), variables=None, pools=1
+    ):
         self.port = free_port()
         self.variables = {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password, "HOME": scratch}
         self.variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
-        self.variables["MINIO_SCANNER_SPEED"] = "fastest"
+        self.variables |= {"MINIO_SCANNER_SPEED": "fastest", **(variables or {})}
         self.drives = [scratch / "minio"] if drives == 1 else [scratch / f"minio{n}" for n in range(drives)]
-        self.command = [program, *options, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", *self.drives]
+        size = drives // pools
+        ranges = [f"{scratch}/minio{{{first}...{first + size - 1}}}" for first in range(0, drives, size)]
+        self.command = [program, *options, "server", "--quiet", "--address", f"127.0.0.1:{self.port}"]
+        self.command += ranges if pools > 1 else self.drives
         add_cleanup(self.kill)
         self.start()
 

@@ -29,6 +29,7 @@ LICENSES = {
     "swift-nio/Sources/CNIOLLHTTP/LICENSE": "Fedor Indutny",
     "Yams/LICENSE": "JP Simard",
     "libyaml/copyright": "Kirill Simonov",
+    "msgpack/copyright": "Boost Software License",
     "novnc/copyright": "pako",
     "xterm/copyright": "xterm.js",
 }

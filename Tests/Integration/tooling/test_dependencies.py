@@ -80,7 +80,8 @@ class InstallationTests(ScriptTestCase):
     def test_every_library_of_the_manifest_is_listed(self):
         linked = re.findall(r'systemLibrary\("\w+", \S+, "(\S+)"\)', (ROOT / "Package.swift").read_text())
         listed = re.findall(r"(\S+-dev):", (ROOT / "scripts/dependencies/packages").read_text())
-        self.assertEqual(set(listed), set(linked))
+        self.assertEqual(set(listed) - set(linked), {"libhighwayhash-dev", "libmsgpack-dev", "libxxhash-dev"})
+        self.assertEqual(set(linked) - set(listed), set())
 
     def test_missing_packages_are_announced_and_then_installed(self):
         self.use_debian()
