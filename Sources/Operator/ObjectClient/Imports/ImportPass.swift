@@ -31,6 +31,8 @@ package struct ImportPass: Sendable {
     let copier: BucketImport
     let options: Options
     let progress: ImportProgress
+    /// Keys and their parts share it.
+    let threads: ThreadBudget
     /// Whether the bucket here has versioning.
     private(set) var keepsVersions = false
     /// For `x-ringfort-flags`.
@@ -72,6 +74,7 @@ package struct ImportPass: Sendable {
         if source.isMinIO, options.randomETags == nil { options.randomETags = RandomETags() }
         self.options = options
         self.progress = progress
+        threads = ThreadBudget(options.parallelism)
         copier = BucketImport(from, at: source.store, into: bucket, at: client)
     }
 
@@ -119,7 +122,6 @@ package struct ImportPass: Sendable {
 
     /// Goes on after the failure of one key, and throws if others would fail too. Nothing is deleted then.
     package func run(onFinding: (ImportFinding) -> Void) throws -> ImportTotals {
-        let threads = ThreadBudget(options.parallelism)
         var totals = ImportTotals()
         var leftovers = Leftovers()
         var batch: [(key: ObjectKey, there: ObjectHistory, here: ObjectHistory)] = []
@@ -149,7 +151,7 @@ package struct ImportPass: Sendable {
         try flush()
         leftovers.isSourceEmpty = totals.keysThere == 0
         leftovers.spare(late)
-        totals.add(try delete(leftovers, threads, onFinding))
+        totals.add(try delete(leftovers, onFinding))
         return totals
     }
 
@@ -201,7 +203,7 @@ package struct ImportPass: Sendable {
 
     // MARK: Deleting
 
-    private func delete(_ leftovers: Leftovers, _ threads: ThreadBudget, _ onFinding: (ImportFinding) -> Void) throws
+    private func delete(_ leftovers: Leftovers, _ onFinding: (ImportFinding) -> Void) throws
         -> ImportTotals
     {
         var totals = ImportTotals()

@@ -83,7 +83,8 @@ struct KeyImport {
         var transfer = pass.copier.version(version.original, as: version.id.text)
         transfer.marked = VersionImport.Marked(
             origin: origin, flags: pass.flags, condition: condition, progress: pass.progress,
-            countsTags: pass.source.isMinIO, isUnlisted: version.copy == nil, randomETags: pass.options.randomETags)
+            countsTags: pass.source.isMinIO, isUnlisted: version.copy == nil, randomETags: pass.options.randomETags,
+            threads: pass.source.isMinIO ? pass.threads : nil)
         return transfer
     }
 

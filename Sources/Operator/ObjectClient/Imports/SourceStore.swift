@@ -20,7 +20,7 @@ protocol SourceStore: Sendable {
     /// - Parameter count: their number according to the ETag.
     func parts(of object: ObjectEntry, count: Int) throws -> [SourcePart]?
 
-    /// Reads a range that is not empty. An import asks for consecutive ones of up to 8 MiB, each within one part.
+    /// Reads a range that is not empty. An import asks for up to 8 MiB at a time, within one part.
     func bytes(of object: ObjectEntry, in range: Range<Int64>) throws -> [UInt8]
 
     /// An object's tags as the value of `x-amz-tagging`: percent-encoded `key=value` pairs, sorted.

@@ -38,6 +38,8 @@ struct VersionImport: Sendable {
         var isUnlisted = false
         /// See `ImportPass.Options`.
         var randomETags: RandomETags?
+        /// For the parts of an object; without it they are sent in turn.
+        var threads: ThreadBudget?
     }
 
     /// What the source says about the version. A small one comes with its bytes.
@@ -261,20 +263,23 @@ struct VersionImport: Sendable {
         let upload = try resumed?.upload ?? MultipartUpload.create(target, headers: identity + headers, client)
         try? record?.write(uploadID: upload.id, source: revision)
         defer { record?.remove() }
-        let etag = try upload.completeOrAbort(headers: commit) {
-            var offset: Int64 = 0
-            let parts = try sizes.enumerated().map { index, size in
-                defer { offset += size }
-                if let part = resumed?.parts[index] { return StoredPart(etag: part.etag, crc: nil) }
-                var request = upload.request(forPart: index)
-                if !ciphertext.isEmpty {
-                    guard let own = stored?[index].ciphertext, !own.isEmpty else { throw Self.unknownParts }
-                    request.headers = [origin] + own
-                }
-                let bytes = original.bytes.map { Array($0[Int(offset)..<Int(offset + size)]) }
-                let etag = try send(request, offset..<offset + size, of: object, check, bytes: bytes)
-                return StoredPart(etag: etag, crc: nil)
+        let ends = sizes.reduce(into: [Int64(0)]) { $0.append($0[$0.count - 1] + $1) }
+        @Sendable func part(_ index: Int, _ check: PartsCheck?) throws -> StoredPart {
+            if let part = resumed?.parts[index] { return StoredPart(etag: part.etag, crc: nil) }
+            var request = upload.request(forPart: index)
+            if !ciphertext.isEmpty {
+                guard let own = stored?[index].ciphertext, !own.isEmpty else { throw Self.unknownParts }
+                request.headers = [origin] + own
             }
+            let range = ends[index]..<ends[index + 1]
+            let bytes = original.bytes.map { Array($0[Int(range.lowerBound)..<Int(range.upperBound)]) }
+            return StoredPart(etag: try send(request, range, of: object, check, bytes: bytes), crc: nil)
+        }
+        let etag = try upload.completeOrAbort(headers: commit) {
+            let threads = check == nil ? marked?.threads : nil
+            let parts =
+                try threads?.map(count: sizes.count, width: TransferSettings.maxParallelParts) { try part($0, nil) }
+                ?? sizes.indices.map { try part($0, check) }
             let sums = parts.flatMap { ByteText.bytes(hex: ObjectEntry.unquoted($0.etag).utf8) ?? [] }
             if let digest, known != nil, digest.value.value != Checksum(.md5, of: sums).value {
                 throw Mismatch()
