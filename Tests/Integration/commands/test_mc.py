@@ -150,7 +150,7 @@ class ComparisonTests(unittest.TestCase):
         self.compare(
             """
             mc mb s/files && mc cp -r seed s/files/kept && mc cp --recursive seed/ s/files/merged
-            mc cp -r seed/. seed/a.txt s/files/dot
+            mc cp -r seed/. seed/a.txt s/files/dot/
             mc cp seed/a.txt s/files/kept && mc cp seed/a.txt s/files/kept-too
             ! mc cp seed s/files/
             ! mc cp seed/a.txt seed/link s/files/two
@@ -242,7 +242,7 @@ class ComparisonTests(unittest.TestCase):
             mc admin user svcacct add --access-key app --secret-key app-secret s ann
             mc admin policy detach s reader --user ann && mc admin group add s staff ann
             mc admin policy set s reader group=staff ~ mc admin policy attach s reader --group staff
-            = mc admin user info s ann && mc admin group info s staff && mc admin policy ls s
+            = mc admin user info s ann && mc admin group info s staff && mc admin policy ls s | sort
             ! mc admin user info s nobody
             mc admin user svcacct edit s app --secret-key other-secret
             = mc admin user svcacct info s app
