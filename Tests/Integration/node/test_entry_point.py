@@ -17,7 +17,8 @@ class EntryPointTests(unittest.TestCase):
     def setUp(self):
         self.scratch = scratch_directory(self.addCleanup)
         self.volume, self.port, self.console_port = self.scratch / "volume", free_port(), free_port()
-        (self.scratch / "ringfort").symlink_to(BINARY.resolve())
+        for name in ("ringfort", "mc"):
+            (self.scratch / name).symlink_to(BINARY.resolve())
         path = f"{self.scratch}:{SCRIPTS}:/usr/bin:/bin"
         self.env = ["env", "-i", f"PATH={path}", f"HOME={self.scratch}", f"MC_CONFIG_DIR={self.scratch}/mc"]
 
@@ -64,6 +65,8 @@ class EntryPointTests(unittest.TestCase):
         done = self.run_script("sh", "-ec", script)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.buckets("first-password"), ["logs", "photos"])
+        for words in (["mb", "-p", "a/logs"], ["--json", "ls", "a"], ["mc", "ls", "a"]):
+            self.assertIn("logs", self.run_script("docker-entrypoint.sh", *words).stdout)
 
         location = call(self.port, "GET", "/", headers={"Accept": "text/html"}).headers["Location"]
         self.assertEqual(location, f"http://127.0.0.1:{self.console_port}/dashboard/")
@@ -112,7 +115,6 @@ class EntryPointTests(unittest.TestCase):
         self.assert_refused("Keep this volume", *server, "first", "second")
 
     def test_other_commands_keep_their_meaning(self):
-        for words in (["server", "list"], ["server"], ["up"], ["minio"]):
+        for words in (["server", "list"], ["server"], ["up"], ["minio"], ["ls"], ["policy", "list"]):
             done = self.run_script("docker-entrypoint.sh", *words, "--help")
             self.assertIn("USAGE: ringfort " + " ".join(words), done.stdout)
-        self.assertIn("not supported", self.run_script("mc", "admin", "info", "local").stderr)

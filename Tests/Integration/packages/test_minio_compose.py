@@ -1,4 +1,4 @@
-"""Five Compose files that were written for MinIO run under Podman: with MinIO's program, and then with our image."""
+"""Compose files that were written for MinIO run under Podman: with MinIO's programs, and then with only our image."""
 # run.py: level=test-all part=containers
 
 import functools
@@ -71,7 +71,8 @@ class ComposeTests(unittest.TestCase):
         shutil.rmtree(PROJECT, ignore_errors=True)
 
     def configure(self, image: str, password: str) -> None:
-        (PROJECT / ".env").write_text(f"IMAGE={image}\nCLIENT_IMAGE={reference('mc')}\nPASSWORD={password}\n")
+        client = reference("mc") if image == reference("minio") else image
+        (PROJECT / ".env").write_text(f"IMAGE={image}\nCLIENT_IMAGE={client}\nPASSWORD={password}\n")
         (PROJECT / "user").write_text("admin\n")
         (PROJECT / "password").write_text(f"{password}\n")
 
@@ -147,6 +148,16 @@ class ComposeTests(unittest.TestCase):
 
     def test_four_drives_with_tls(self) -> None:
         self.check("drives", ["photos"])
+
+    def test_a_script_starts_the_server_in_the_background(self) -> None:
+        self.check("background", ["photos"])
+
+    def test_the_form_of_bitnami(self) -> None:
+        def is_public() -> None:
+            self.assertEqual(call(PORT, "GET", "/photos/object-1").status, 200)
+
+        self.prepare("bitnami")
+        self.check_image(images().minio, ["photos"], is_public)
 
     def test_an_image_can_be_built_on_ours(self) -> None:
         folder = SCRATCH / "derived"
