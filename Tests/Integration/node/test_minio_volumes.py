@@ -86,7 +86,7 @@ class Applications:
                 return self.call("GET", "/v2/").status == 200
 
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-        with subprocess.Popen(["docker-registry", "serve", path], **quiet) as process:
+        with subprocess.Popen(["docker-registry", "serve", path], env={"PATH": os.environ["PATH"]}, **quiet) as process:
             try:
                 eventually(responds, "the registry has started")
                 yield
