@@ -258,28 +258,12 @@ package final class MapService: Sendable {
     }
 
     /// Has the map changed; `then` hears of the outcome on a thread that may block.
-    package func propose(_ change: MapChange, then: @escaping @Sendable (Result<ChangeResult, any Error>) -> Void) {
-        changes.submit { [self] state in
-            guard case .active = state else { return then(.failure(StorageFailure(.closing))) }
-            then(Result { try MapChanger(self).change(change) })
-        }
-    }
-
-    /// Replaces a setting by what `edit` makes of it, unless the map changes meanwhile. `then` gets the new value.
-    package func edit(
-        setting name: String, _ edit: @escaping @Sendable (String) throws -> String,
-        then: @escaping @Sendable (Result<String, any Error>) -> Void
+    package func propose(
+        _ change: MapChange, checked: Int? = nil, then: @escaping @Sendable (Result<ChangeResult, any Error>) -> Void
     ) {
         changes.submit { [self] state in
-            guard case .active = state, let map else { return then(.failure(StorageFailure(.closing))) }
-            let result = Result {
-                let value = try edit(map.settings[name] ?? "")
-                if value != map.settings[name] ?? "" {
-                    _ = try MapChanger(self).change(.changeSettings([name: value]), checked: Int(clamping: map.version))
-                }
-                return value
-            }
-            then(result)
+            guard case .active = state else { return then(.failure(StorageFailure(.closing))) }
+            then(Result { try MapChanger(self).change(change, checked: checked) })
         }
     }
 

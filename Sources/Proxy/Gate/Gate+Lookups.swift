@@ -77,17 +77,6 @@ extension Gate {
         return LinkKeySlot.sync.key(of: container.head, opening: pass, request.gateway.users)
     }
 
-    /// The id of the version that had this one at MinIO; `nil` if there is none.
-    package func findVersion(_ source: SourceVersion, of key: [UInt8], in bucket: ContainerFacts) async throws
-        -> VersionID?
-    {
-        guard bucket.hasVersions, key.count <= request.constraints.maxObjectNameLength, !key.contains(0) else {
-            return nil
-        }
-        guard let plan = bucket.plan(for: key, in: request.cluster) else { throw OperationError(.unknownPolicy) }
-        return try await VersionedKey(request.loop, plan).find(source)
-    }
-
     // MARK: For decisions
 
     func lookUp(_ fact: AccessFacts.Missing, for access: AccessRequest, _ facts: inout AccessFacts) async throws {
@@ -150,5 +139,16 @@ extension ProxyRequest {
         guard isReachable else {
             throw OperationError(StorageFailure(.unreachable, "the identity service is unreachable"))
         }
+    }
+}
+
+extension SourceVersion {
+    /// The id of the version that it names; `nil` if there is none.
+    package func find(_ key: [UInt8], in bucket: ContainerFacts, for request: ProxyRequest) async throws -> VersionID? {
+        guard bucket.hasVersions, key.count <= request.constraints.maxObjectNameLength, !key.contains(0) else {
+            return nil
+        }
+        guard let plan = bucket.plan(for: key, in: request.cluster) else { throw OperationError(.unknownPolicy) }
+        return try await VersionedKey(request.loop, plan).find(self)
     }
 }

@@ -198,11 +198,11 @@ class ApplicationTests(unittest.TestCase):
 
     def test_assume_role_gives_the_callers_rights(self):
         narrow = policy(statement("Allow", "s3:PutObject", "*/a"))
-        placeholder = {"RoleArn": "arn:aws:iam::123456789012:role/x", "RoleSessionName": "a b"}
+        dummy = {"RoleArn": "arn:aws:iam::123456789012:role/x", "RoleSessionName": "a b"}
         for alias in self.ports:
             self.bucket(alias, "lake")
             ann = self.add_user(alias, "ann", statement("Allow", "s3:*", "lake/*"), statement("Deny", "s3:*", "lake/c"))
-            cases = [(ROOT, {}, "abc"), (ROOT, {"Policy": narrow}, "a"), (ann, {"Policy": narrow, **placeholder}, "a")]
+            cases = [(ROOT, {}, "abc"), (ROOT, {"Policy": narrow}, "a"), (ann, {"Policy": narrow, **dummy}, "a")]
             for key, fields, allowed in [*cases, (ann, {"DurationSeconds": 365 * 86_400}, "ab")]:
                 session = self.assume_role(alias, key, **fields)
                 written = [name for name in "abc" if outcome(session.put_object, Key=name) == "OK"]

@@ -15,7 +15,7 @@ extension MinIOStart {
     func applyTargets(to member: Member, logger: Logger) throws {
         let service = member.map
         member.proxy?.application.gateway.minio.value = MinIOControls(sessionLifetime: server.sessionLifetime) {
-            service.edit(setting: Setting.notificationTargets.rawValue, $0, then: $1)
+            Self.editTargets(of: service, $0, then: $1)
         }
         func report(_ problem: String) {
             logger.error("A notification target of MinIO gets no events", metadata: ["problem": "\(problem)"])
@@ -39,6 +39,23 @@ extension MinIOStart {
         }
         do { _ = try MapChanger(service).change(.changeSettings([name: value])) } catch {
             throw CommandError("cannot apply the variables MINIO_NOTIFY_WEBHOOK_*: \(error)")
+        }
+    }
+
+    /// Starts over if the map changes meanwhile, so that of two commands at once neither undoes the other.
+    private static func editTargets(
+        of service: MapService, _ edit: @escaping MinIOControls.Edit, attempts: Int = 10,
+        then: @escaping MinIOControls.Completion
+    ) {
+        guard let map = service.map else { return then(.failure(MapRefusal("this node has no cluster map"))) }
+        let name = Setting.notificationTargets.rawValue
+        let edited = Result { try edit(map.settings[name] ?? "") }
+        guard case .success(let value) = edited, value != map.settings[name] ?? "" else { return then(edited) }
+        service.propose(.changeSettings([name: value]), checked: Int(clamping: map.version)) { result in
+            if case .failure(let error) = result, error as? MapRefusal == .overtaken, attempts > 1 {
+                return editTargets(of: service, edit, attempts: attempts - 1, then: then)
+            }
+            then(result.map { _ in value })
         }
     }
 }

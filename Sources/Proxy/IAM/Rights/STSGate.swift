@@ -44,9 +44,9 @@ struct STSGate {
         return (SessionPermit(gateway, form, for: .caller(caller)), user)
     }
 
-    /// For MinIO's AssumeRole, whose role is absent or a placeholder; `nil` for a request that means Amazon's.
+    /// For MinIO's AssumeRole, whose role is absent or a dummy; `nil` for a request that means Amazon's.
     ///
-    /// An ARN in an account of this store is no placeholder, so a role that was deleted does not give wider rights.
+    /// An ARN in an account of this store is no dummy, so a role that was deleted does not give wider rights.
     func permitWithoutRole() throws -> SessionPermit? {
         guard request.standardDialect.isMinIO else { return nil }
         let caller = try callerWithOwnKey()

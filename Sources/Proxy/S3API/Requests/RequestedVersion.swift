@@ -23,7 +23,7 @@ enum RequestedVersion {
         switch self {
         case .own(let version): return version
         case .source(let source):
-            let id = try await request.gate.findVersion(source, of: key, in: bucket)
+            let id = try await source.find(key, in: bucket, for: request)
             return id.map { .version($0) } ?? (bucket.dialect == .amazon ? nil : .version(.absent))
         }
     }
