@@ -37,14 +37,14 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
         self.drives = drives
     }
 
-    /// The newest copy on these drives. Throws if there are only unreadable ones.
+    /// The newest copy on these drives. Throws if there is none but an unreadable one on the first.
     ///
     /// - Parameter clusterID: the store whose record is wanted; `nil` for any.
     package static func read(on drives: [String], clusterID: String?) throws -> TakeoverRecord? {
         let copies = drives.map { drive in Result { try read(in: ClusterDirectory(drive + "/.ringfort")) } }
         let readable = copies.compactMap { try? $0.get() }.filter { clusterID == nil || $0.clusterID == clusterID }
         guard readable.isEmpty else { return readable.max { $0.sequence < $1.sequence } }
-        for copy in copies { _ = try copy.get() }
+        _ = try copies.first?.get()
         return nil
     }
 

@@ -26,7 +26,8 @@ package struct MinIOVolumes {
         folders = resolved
         hasStore = Self.hasStore(resolved[0])
         sourceDrive = resolved.first { access($0 + "/" + TakeoverRecord.systemFolder, F_OK) == 0 }
-        try resolved.forEach(Self.check)
+        // To a store that exists, a further folder that cannot be written is a failed disk.
+        try resolved.prefix(hasStore ? 1 : resolved.count).forEach(Self.check)
         try Self.checkOrder(of: resolved)
         let other = certificates.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
         let entries = Self.entries(of: resolved[0]).filter(MinIOServer.isBucketName).map {
