@@ -160,6 +160,7 @@ class ComparisonTests(unittest.TestCase):
             echo piped | mc pipe --attr 'Content-Type=text/x-note;Cache-Control=no-cache;owner=ann' s/files/piped
             = mc cat s/files/piped s/files/moved && mc stat s/files/piped | sed 's/ *$//' | grep -v Checksum
             = mc stat --json s/files/piped | grep -o '"size":[0-9]*' && mc stat s/files/merged | grep -c folder
+            = mc find s/files/merged --name '*.txt' && mc du s/files/merged/
             ! mc stat s/files/nothing
             ! mc rm --force s/files/nothing
             ! mc rm -r s/files/kept
@@ -198,7 +199,7 @@ class ComparisonTests(unittest.TestCase):
             = mc anonymous set none s/open >&2 && mc anonymous get s/open && mc anonymous get-json s/open
             mc policy download s/open/pub ~ mc anonymous set download s/open/pub
             = mc anonymous set public s/open/in/ >&2 && mc anonymous get s/open && mc anonymous get s/open/pub
-            = mc alias set guest $URL '' '' >&2 && mc cat guest/open/pub/a.txt
+            = mc alias set guest $URL '' '' >&2 && mc cat guest/open/pub/a.txt && mc anonymous list s/open | sort
             mc anonymous get-json s/open >saved.json && mc anonymous set private s/open/pub
             mc anonymous set none s/open/in/
             mc anonymous set-json saved.json s/open
@@ -243,6 +244,7 @@ class ComparisonTests(unittest.TestCase):
             mc admin policy detach s reader --user ann && mc admin group add s staff ann
             mc admin policy set s reader group=staff ~ mc admin policy attach s reader --group staff
             = mc admin user info s ann && mc admin group info s staff && mc admin policy ls s | sort
+            = mc admin policy entities s --policy reader | grep -o staff
             ! mc admin user info s nobody
             mc admin user svcacct edit s app --secret-key other-secret
             = mc admin user svcacct info s app
@@ -295,6 +297,14 @@ class OwnTests(unittest.TestCase):
         self.assertEqual([call(OURS.port, "PUT", f"/mixed/{key}", b"x").status for key in "ab"], [403, 200])
         self.assertIn("anonymous access", OURS.run("mc anonymous set none s/mixed").stderr)
         self.assertEqual(self.succeed("mc anonymous set none s/mixed/b >&2; mc anonymous get-json s/mixed"), "{}\n")
+
+    def test_cors_rules(self):
+        rule = "<CORSRule><AllowedOrigin>http://app.test</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule>"
+        self.succeed(
+            f"mc mb s/web; echo '<CORSConfiguration>{rule}</CORSConfiguration>' >c.xml; mc cors set s/web c.xml"
+        )
+        (stored,) = OURS.client().get_bucket_cors(Bucket="web")["CORSRules"]
+        self.assertEqual(stored["AllowedOrigins"], ["http://app.test"])
 
     def test_an_empty_source_does_not_empty_the_target(self):
         self.succeed("mc mb s/guarded; mc cp seed/a.txt s/guarded; mkdir hollow")

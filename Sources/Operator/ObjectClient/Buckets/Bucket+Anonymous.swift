@@ -1,3 +1,4 @@
+import Glibc
 import JSON
 
 /// The grants of `mc anonymous`, as statements in a bucket's policy. It also understands those that MinIO's `mc` wrote.
@@ -57,6 +58,17 @@ extension Bucket {
         let (reads, writes) = (lists && onObjects.contains("s3:GetObject"), onObjects.isSuperset(of: Self.writeActions))
         if reads { return writes ? .public : .download }
         return writes ? .upload : statements.isEmpty ? .private : nil
+    }
+
+    /// The patterns of keys, after the bucket's name, that everyone may read or write.
+    func anonymousPatterns() throws -> [(pattern: String, reads: Bool, writes: Bool)] {
+        let statements = try policy().statements
+        let resources = Set(statements.filter(Self.isUnconditional).flatMap { Self.strings($0["Resource"]) })
+        return resources.filter { $0.hasPrefix(arn + "/") }.sorted().map { resource in
+            let actions = Self.granted(by: statements) { $0 == resource }
+            let grants = { (action: String) in actions.contains { fnmatch($0, action, 0) == 0 } }
+            return (name + resource.dropFirst(arn.count), grants("s3:GetObject"), grants("s3:PutObject"))
+        }
     }
 
     private func listedPrefixes(_ statement: JSONValue) -> [String] {

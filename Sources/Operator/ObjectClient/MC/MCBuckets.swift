@@ -1,9 +1,10 @@
+import Daemon
 import HTTPClient
 import JSON
 import LocalNode
 import S3Protocol
 
-/// `mc mb`, `rb`, `anonymous`, `version`, `retention`, `encrypt` and `tag`
+/// `mc mb`, `rb`, `anonymous`, `version`, `retention`, `encrypt`, `cors` and `tag`
 enum MCBuckets {
     /// A folder after the bucket becomes an empty object, and its bucket may exist already.
     static func make(_ call: MCCall) {
@@ -62,6 +63,13 @@ enum MCBuckets {
     static func showAccess(_ call: MCCall) throws {
         let (client, location) = try call.object(call.arguments[0])
         try report(Bucket(location, client).anonymousAccess(prefix: prefix(of: location)), of: call.arguments[0], call)
+    }
+
+    static func listAccess(_ call: MCCall) throws {
+        for (pattern, reads, writes) in try call.bucket(call.arguments[0]).anonymousPatterns() {
+            let allowed = reads && writes ? "readwrite" : reads ? "readonly" : writes ? "writeonly" : "custom"
+            call.report("\(pattern) => \(allowed)", ["resource": pattern, "allow": allowed])
+        }
     }
 
     static func setPolicy(_ call: MCCall) throws {
@@ -125,6 +133,15 @@ enum MCBuckets {
         }
         try BucketConfiguration(of: call.bucket(argument)).setEncryption(true, kmsKey: key)
         call.report("New objects in `\(argument)` are encrypted.", ["url": argument])
+    }
+
+    /// The file has S3's XML, and `-` is standard input.
+    static func setCORS(_ call: MCCall) throws {
+        let (bucket, path) = (try call.bucket(call.arguments[0]), call.arguments[1])
+        let body = try path == "-" ? MCCall.standardInput() : AtomicFile.read(path, limit: MCCall.maxInputBytes)
+        guard let body else { throw CommandError("\(path) does not exist") }
+        try bucket.client.send(bucket.request("PUT", "cors").with(body: body))
+        call.report("Set the CORS rules of `\(call.arguments[0])`.")
     }
 
     static func setTags(_ call: MCCall) throws {

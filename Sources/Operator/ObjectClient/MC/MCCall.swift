@@ -20,7 +20,7 @@ package final class MCCall {
     private static let userAgent = "MinIO (compatible) ringfort-mc"
     /// About five seconds, in which a server beside a script can finish its start.
     private static let maxAttempts = "6"
-    private static let maxInputBytes = 1 << 20
+    static let maxInputBytes = 1 << 20
 
     private init(_ line: MCCommandLine) { self.line = line }
 

@@ -1,8 +1,9 @@
+import Glibc
 import HTTPClient
 import JSON
 import LocalNode
 
-/// `mc ls` and `mc stat`, with the columns and fields that scripts read.
+/// `mc ls`, `stat`, `find` and `du`, with the columns and fields that scripts read.
 enum MCListings {
     static func list(_ call: MCCall) {
         call.forEachArgument { argument in
@@ -52,6 +53,34 @@ enum MCListings {
                     (try? target.client.firstEntries(in: location.asFolder, count: 1))?.isEmpty == false
                 else { throw error }
                 showFolder(Place.remote(location).folderName.bytes.dropLast().text, call)
+            }
+        }
+    }
+
+    /// `--name` is a pattern for the last part of a key.
+    static func find(_ call: MCCall) {
+        call.forEachArgument { argument in
+            let (client, location) = try call.object(argument)
+            try client.listFolderOrPrefix(location, .current, recursive: true) { entry, _ in
+                let key = entry.location.key
+                guard fnmatch(call.line["name"] ?? "*", key.lastComponent.description, 0) == 0 else { return }
+                let path = "\(MCCall.aliasName(in: argument))/\(location.bucket)/\(key)"
+                call.report(path, ["key": path, "size": entry.size, "lastModified": entry.modified?.description])
+            }
+        }
+    }
+
+    static func usage(_ call: MCCall) {
+        call.forEachArgument { argument in
+            let (client, location) = try call.object(argument)
+            let prefix = argument.split(separator: "/").dropFirst().joined(separator: "/")
+            for total in try client.usage(of: location, .current, byFolder: false) {
+                let columns = [
+                    size(total.bytes).filter { $0 != " " }, "\(total.objects) object\(total.objects == 1 ? "" : "s")",
+                    prefix.escapedForTerminal,
+                ]
+                guard call.printsJSON else { return print(columns.joined(separator: "\t")) }
+                call.report([], JSONValue(fields: ["prefix": prefix, "size": total.bytes, "objects": total.objects]))
             }
         }
     }

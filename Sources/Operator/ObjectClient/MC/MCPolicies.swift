@@ -42,6 +42,19 @@ enum MCPolicies {
             holder.with([JSONMember("policies" + done, .array(policies.map(JSONValue.string)))]))
     }
 
+    static func listHolders(_ call: MCCall) throws {
+        var query: [String: String] = [:]
+        for name in ["user", "group", "policy"] { query[name] = call.line[name[...]] }
+        let result = try call.admin().document("idp/builtin/policy-entities", query, isSealed: true)
+        let lines = ["user", "group", "policy"].flatMap { kind in
+            (result[kind + "Mappings"]?.array ?? []).flatMap { mapping in
+                ["\(kind): \(mapping.words(kind))"]
+                    + ["policies", "users", "groups"].flatMap(mapping.strings).map { "  " + $0 }
+            }
+        }
+        call.report(lines, JSONValue(fields: ["result": result]))
+    }
+
     /// The older `set` replaces all policies of a user or group.
     static func replace(_ call: MCCall) throws {
         let (policies, holder) = (call.arguments[1], call.arguments[2].split(separator: "=", maxSplits: 1))
