@@ -169,7 +169,7 @@ class ConsoleTests(unittest.TestCase):
     def test_a_folder_is_downloaded_whole_or_not_at_all(self):
         names = {
             "d/plain.txt": "d/plain.txt", "d/sub/é": "d/sub/é", "d/../../up": "d/__/__/up", "d//x": "d/_/x",
-            "d/c:\\win": "d/c__win", "d/c__win": "d/c__win (2)", "d/sub": "d/sub (2)", "d/secret": "d/secret",
+            "d/c:\\win": "d/c__win", "d/c__Win": "d/c__Win (2)", "d/sub": "d/sub (2)", "d/secret": "d/secret",
         }  # fmt: skip
         bucket = self.store.add_bucket({"d/empty/": b"", "dx": b"outside"})
         for key in names:
@@ -197,7 +197,8 @@ class ConsoleTests(unittest.TestCase):
 
     def test_tags_locks_and_versions(self):
         for visitor in (self.root, self.store.visitor(self.store.add_user("readwrite"))):
-            bucket = self.store.add_bucket({"note": b"old"}, ObjectLockEnabledForBucket=True)
+            bucket = self.store.add_bucket(ObjectLockEnabledForBucket=True)
+            self.s3.put_object(Bucket=bucket, Key="note", Body=b"old", ServerSideEncryption="aws:kms", SSEKMSKeyId="k")
             visitor.upload(f"{bucket}/note", b"newer")
             until = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=3, hours=1)
             lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockRetainUntilDate": until}
@@ -208,6 +209,7 @@ class ConsoleTests(unittest.TestCase):
 
             visitor.do(visitor.get("objects", id=f"{bucket}/note").row("3 B"), "Make current")
             self.assertEqual(self.read(bucket, "note"), b"old")
+            self.assertEqual(self.s3.head_object(Bucket=bucket, Key="note")["ServerSideEncryption"], "aws:kms")
             visitor.post(f"objects?action=delete&id={bucket}/note")
             page = visitor.get("versions", parent=f"objects/{bucket}/", start="no")
             self.assertEqual(len(keys(page)), 4)
@@ -237,7 +239,7 @@ class ConsoleTests(unittest.TestCase):
             client.get_object(Bucket=bucket, Key="a")
         for name in (member, ROOT):
             page = admin.post("store-users?action=create", name=name, secretKey="taken over", repeated="taken over")
-            self.assertIn(page.status, (400, 403, 409), name)
+            self.assertIn(page.status, (404, 409), name)
         self.store.visitor(member)
 
         for visitor in (self.root, admin):

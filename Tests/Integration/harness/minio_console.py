@@ -31,7 +31,7 @@ class ConsoleStore:
         addresses = ["--address", f"127.0.0.1:{self.port}", "--console-address", f"127.0.0.1:{self.console_port}"]
         self.server = Process(["minio", "server", self.scratch / "volume", *addresses], self.scratch, "server")
         variables = [f"HOME={self.scratch}", f"MINIO_ROOT_USER={ROOT}", f"MINIO_ROOT_PASSWORD={ROOT_PASSWORD}"]
-        self.server.prefix = ["env", *variables]
+        self.server.prefix = ["env", *variables, f"MINIO_KMS_SECRET_KEY=k:{'A' * 43}="]
         add_cleanup(self.server.kill)
         self.server.start()
         self.s3, self.root = s3_client(self.port, ROOT, ROOT_PASSWORD), self.visitor(ROOT, ROOT_PASSWORD)

@@ -87,7 +87,7 @@ final class FolderDownload {
 
     // MARK: Names
 
-    /// Each gets a name of its own below `title`, whatever its key.
+    /// Each gets a name of its own below `title`, whatever its key, and also where case does not count.
     private static func files(of rows: [JSONValue], below prefix: String, in title: String) -> [File] {
         var taken: Set<String> = []
         let named = rows.map { row -> File in
@@ -99,7 +99,7 @@ final class FolderDownload {
             var folder = title
             for part in parts {
                 folder += "/" + safe(part)
-                taken.insert(folder)
+                taken.insert(folder.lowercased())
             }
             let name = folder + "/" + (last.isEmpty && row["bytes"] == 0 ? "" : safe(last))
             return (key, name, Moment.seconds(row["last_modified"]?.plain ?? "") ?? 0)
@@ -107,10 +107,11 @@ final class FolderDownload {
         var copies: [String: Int] = [:]
         return named.compactMap { file in
             var name = file.name
-            while !taken.insert(name).inserted {
+            while !taken.insert(name.lowercased()).inserted {
                 if isFolder(name) { return nil }
-                copies[file.name, default: 1] += 1
-                name = "\(file.name) (\(copies[file.name, default: 1]))"
+                let number = copies[file.name.lowercased(), default: 1] + 1
+                copies[file.name.lowercased()] = number
+                name = "\(file.name) (\(number))"
             }
             return (file.key, name, file.modified)
         }
