@@ -44,11 +44,11 @@ struct VersionedKey {
                 case .missing: continue
                 }
             }
-            guard let next = page.next else { break }
+            guard let next = page.next else { return deleted }
             query.marker = next
             await loop.yield()
         }
-        return deleted
+        throw OperationError(.invalid, "The key has too many versions to find one by MinIO's id; use its listed id")
     }
 
     /// The highest listed ids, in descending order.
