@@ -77,9 +77,13 @@ struct UploadSweeperTests {
         #expect(await cluster.create(metadata: [dialect.item]).isStored)
         for key in ["idle", "ruled"] { try await begin(key, in: cluster) }
 
-        try await cluster.sweepUploads(after: 23 * 3600)
+        let standard = try ProxySettings([:], proxies: 1)
+        for settings in [nil, try ProxySettings(["s3.upload-expiry": "0"], proxies: 1)] {
+            try await cluster.sweepUploads(after: Self.twoDays, settings: settings)
+        }
+        try await cluster.sweepUploads(after: 23 * 3600, settings: standard)
         #expect(await parts(cluster)?.count == 3)
-        try await cluster.sweepUploads(after: 25 * 3600)
+        try await cluster.sweepUploads(after: 25 * 3600, settings: standard)
         let open = try #require(await cluster.list { $0.prefix = UploadName.uploads })
         let keys = open.compactMap { UploadName.decode(Array($0.utf8))?.key }.map {
             String(decoding: $0, as: UTF8.self)

@@ -172,12 +172,13 @@ final class TestCluster: @unchecked Sendable {
     }
 
     /// A pass of the sweeper of uploads over all devices, so many seconds from now.
-    func sweepUploads(after seconds: Int = 0) async throws {
+    func sweepUploads(after seconds: Int = 0, settings: ProxySettings? = nil) async throws {
         // Only a container's first replica sweeps it, and only if it has the marks itself. A write is acknowledged by
         // any two, so the first may still lack them; a real node would find them in its next pass.
         _ = await commits {}
         let sweeper = uploadSweeper(after: seconds)
         defer { sweeper.stop() }
+        sweeper.use(settings)
         try await sweeper.run().get()
     }
 

@@ -42,7 +42,9 @@ struct ReplicaHeaders {
         if item.name == S3Item.redirect {
             return MetadataItem(name: Array("x-amz-website-redirect-location".utf8), value: item.value)
         }
-        if standard.contains(where: { item.name.equalsIgnoringCase($0) }) {
+        if standard.contains(where: { item.name.equalsIgnoringCase($0) })
+            || item.name.hasPrefixIgnoringCase("x-minio-meta-")
+        {
             return MetadataItem(name: item.name, value: item.value)
         }
         let prefix = MetadataTarget.object.prefix

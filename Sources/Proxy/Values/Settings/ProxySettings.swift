@@ -28,7 +28,6 @@ package final class ProxySettings: Sendable {
     package let corsRules, minioCORSRules: CORSRules?
     /// In seconds; 0 if uploads never expire.
     let uploadExpiry: Int64
-    static let standardUploadExpiry: Int64 = 86_400
     /// Of new buckets; `nil` if it is not set.
     package let dialect: BucketDialect?
     /// Whether the cluster key may encrypt objects, and the SSE-KMS ids that name it.

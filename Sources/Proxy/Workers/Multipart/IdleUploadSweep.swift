@@ -9,7 +9,7 @@ import StorageWire
 final class IdleUploadSweep {
     private let walk: ContainerWalk
     /// In seconds, when this pass began.
-    private var expiry = ProxySettings.standardUploadExpiry
+    private var expiry: Int64 = 0
     /// By bucket or shard, the time before which no upload can be due, in seconds since 1970.
     private var due: [PathHash: Int64] = [:]
 
@@ -19,7 +19,8 @@ final class IdleUploadSweep {
     init(_ walk: ContainerWalk) { self.walk = walk }
 
     func beginPass() -> Bool {
-        let current = walk.loop.settings?.uploadExpiry ?? ProxySettings.standardUploadExpiry
+        // Nothing expires while the settings are unknown.
+        let current = walk.loop.settings?.uploadExpiry ?? 0
         if current != expiry {
             (expiry, due) = (current, [:])
             walk.wakeAll()
