@@ -120,7 +120,7 @@ package final class MinIOVolume: Sendable {
             for case let drive? in set.drives where !drive.isHealing {
                 do {
                     try drive.root.forEachEntry { name, kind in
-                        guard kind == .directory, Self.isBucketName(name), counts.count <= Self.maxBuckets else {
+                        guard kind != .other, Self.isBucketName(name), counts.count <= Self.maxBuckets else {
                             return
                         }
                         counts[name.text, default: 0] += 1

@@ -183,12 +183,13 @@ private func metadataFile(_ versions: [Packed], minor: UInt8 = 3) -> [UInt8] {
         }
     }
 
-    @Test func namesDamagedAndOldKeys() throws {
+    @Test func namesWhatItCannotRead() throws {
         try write("files/a/xl.meta", [])
         try write("files/old/xl.json", [])
+        try FileManager.default.createSymbolicLink(atPath: root + "/files/loop", withDestinationPath: ".")
         let found = try list()
-        #expect(found.filter { $0.failure != nil }.map(\.key.text) == ["a", "old"])
-        #expect(found.count == keys.count + 1)
+        #expect(found.filter { $0.failure != nil }.map(\.key.text) == ["a", "loop", "old"])
+        #expect(found.count == keys.count + 2)
     }
 
     @Test func refusesTheFileSystemMode() throws {

@@ -3,7 +3,7 @@ internal import Glibc
 
 /// A path on a drive. It holds bytes, because the name of a key need not survive a `String`.
 struct FilePath: Sendable, CustomStringConvertible {
-    enum Kind { case directory, file, other }
+    enum Kind { case directory, linkToDirectory, other }
 
     private let bytes: [UInt8]
 
@@ -38,7 +38,7 @@ struct FilePath: Sendable, CustomStringConvertible {
         (bytes + [0]).withUnsafeBytes { body($0.baseAddress!.assumingMemoryBound(to: CChar.self)) }
     }
 
-    /// Visits a directory's entries in no order. One that does not exist is empty. Links are not followed.
+    /// Visits a directory's entries in no order. One that does not exist is empty.
     func forEachEntry(_ visit: (_ name: [UInt8], Kind) -> Void) throws(FileError) {
         let (opened, code) = withCString { (opendir($0), errno) }
         guard let directory = opened else {
@@ -59,7 +59,8 @@ struct FilePath: Sendable, CustomStringConvertible {
                 type = Int(status.st_mode & S_IFMT) >> 12
             }
             let name = Array(UnsafeRawBufferPointer(start: start, count: strlen(start)))
-            visit(name, type == DT_DIR ? .directory : type == DT_REG ? .file : .other)
+            let isLink = type == DT_LNK && (self / name).status.map { $0.st_mode & S_IFMT } == S_IFDIR
+            visit(name, type == DT_DIR ? .directory : isLink ? .linkToDirectory : .other)
         }
         let failure = errno
         guard failure == 0 else { throw FileError(operation: "list", path: description, code: failure) }

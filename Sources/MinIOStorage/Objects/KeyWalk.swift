@@ -23,6 +23,8 @@ package struct KeyWalk {
         /// Whether it has the metadata file of an object on some drive.
         var isObject = false
         var failure: String?
+        /// The names that are symbolic links to directories. Following them could go in circles.
+        var links: Set<[UInt8]> = []
         /// Subfolders that wait, because `a-b` comes between the key `a` and the keys in `a/`. The next is the last.
         var pending: [Folder] = []
     }
@@ -64,9 +66,12 @@ package struct KeyWalk {
                 let subfolder = folder.pending.removeLast()
                 stack += [folder, subfolder]
             } else if let key, let entry = folder.window.popLast() {
-                let found = visit(key, sets: entry.sets, pending: &folder.pending)
+                let found =
+                    folder.links.contains(entry.name)
+                    ? StoredKey(key: key, failure: "it is a symbolic link. Put the directory itself in its place")
+                    : visit(key, sets: entry.sets, pending: &folder.pending)
                 stack.append(folder)
-                if let found { return found }
+                if let found, !key.lexicographicallyPrecedes(start) { return found }
             }
         }
         return nil
@@ -118,10 +123,11 @@ package struct KeyWalk {
             for case let drive? in set.drives {
                 do {
                     try (drive.root / (bucket + prefix)).forEachEntry { name, kind in
-                        guard kind == .directory else {
+                        guard kind != .other else {
                             if name.starts(with: "xl.".utf8) { folder.isObject = true }
                             return
                         }
+                        if kind == .linkToDirectory { folder.links.insert(name) }
                         add(name, bit)
                         guard name.reversed().starts(with: Self.folderSuffix.reversed()) else { return }
                         add(name.dropLast(Self.folderSuffix.count) + [FilePath.slash], bit)
