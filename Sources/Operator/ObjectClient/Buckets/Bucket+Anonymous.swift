@@ -63,7 +63,7 @@ extension Bucket {
     /// The patterns of keys, after the bucket's name, that everyone may read or write.
     func anonymousPatterns() throws -> [(pattern: String, reads: Bool, writes: Bool)] {
         let statements = try policy().statements
-        let resources = Set(statements.filter(Self.isUnconditional).flatMap { Self.strings($0["Resource"]) })
+        let resources = Set(statements.filter(Self.isUnconditional).flatMap { [String](json: $0["Resource"]) })
         return resources.filter { $0.hasPrefix(arn + "/") }.sorted().map { resource in
             let actions = Self.granted(by: statements) { $0 == resource }
             let grants = { (action: String) in actions.contains { fnmatch($0, action, 0) == 0 } }
@@ -72,10 +72,10 @@ extension Bucket {
     }
 
     private func listedPrefixes(_ statement: JSONValue) -> [String] {
-        let prefixes = Self.strings(statement["Condition"]?["StringEquals"]?["s3:prefix"])
+        let prefixes = [String](json: statement["Condition"]?["StringEquals"]?["s3:prefix"])
         let isPlain =
             statement["Condition"]?.members?.count == 1 && statement["Condition"]?["StringEquals"]?.members?.count == 1
-        return isPlain && Self.isPublic(statement) && Self.strings(statement["Action"]) == ["s3:ListBucket"]
+        return isPlain && Self.isPublic(statement) && [String](json: statement["Action"]) == ["s3:ListBucket"]
             ? prefixes : []
     }
 
@@ -89,7 +89,7 @@ extension Bucket {
 
     /// What is left of a statement if everyone loses these actions on a resource, or all for `nil`.
     private static func revoking(_ revoked: [String]?, on resource: String, in statement: JSONValue) -> [JSONValue] {
-        let (actions, resources) = (strings(statement["Action"]), strings(statement["Resource"]))
+        let (actions, resources) = ([String](json: statement["Action"]), [String](json: statement["Resource"]))
         let kept = actions.filter { revoked?.contains($0) == false }
         guard isUnconditional(statement), resources.contains(resource), kept != actions else { return [statement] }
         let others = resources.filter { $0 != resource }
@@ -100,8 +100,10 @@ extension Bucket {
     }
 
     private static func granted(by statements: [JSONValue], on matches: (String) -> Bool) -> Set<String> {
-        let grants = statements.filter { isUnconditional($0) && strings($0["Resource"]).contains(where: matches) }
-        return Set(grants.flatMap { strings($0["Action"]) })
+        let grants = statements.filter {
+            isUnconditional($0) && [String](json: $0["Resource"]).contains(where: matches)
+        }
+        return Set(grants.flatMap { [String](json: $0["Action"]) })
     }
 
     private static func isUnconditional(_ statement: JSONValue) -> Bool {
@@ -115,8 +117,9 @@ extension Bucket {
     private static func condition(prefixes: [String]) -> JSONMember {
         JSONMember("Condition", JSONValue(fields: ["StringEquals": ["s3:prefix": prefixes]]))
     }
+}
 
-    private static func strings(_ value: JSONValue?) -> [String] {
-        value.map { ($0.array ?? [$0]).compactMap(\.string) } ?? []
-    }
+extension [String] {
+    /// The strings of a list, or the one that stands in its place.
+    init(json: JSONValue?) { self = json.map { ($0.array ?? [$0]).compactMap(\.string) } ?? [] }
 }

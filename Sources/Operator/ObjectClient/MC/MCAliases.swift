@@ -45,7 +45,7 @@ enum MCAliases {
                 ("URL", "URL"), ("AccessKey", "accessKey"), ("SecretKey", "secretKey"), ("API", "api"),
                 ("Path", "path"),
             ]
-            call.report([name] + labels.map { "  \($0.padded(9)) : \(fields.words($1))" }, fields)
+            call.report([name] + labels.map { "  \($0.padded(9)) : \(String(listing: fields[$1]))" }, fields)
         }
     }
 

@@ -81,7 +81,8 @@ enum MCBuckets {
     static func showPolicy(_ call: MCCall) throws {
         let policy = try BucketConfiguration(of: call.bucket(call.arguments[0])).policy()
         call.report(
-            policy?.compactText ?? "{}", ["operation": "get-json", "bucket": call.arguments[0], "anonymous": policy])
+            String(compact: policy ?? .object([])),
+            ["operation": "get-json", "bucket": call.arguments[0], "anonymous": policy])
     }
 
     /// Scripts also write `photos/*` for a prefix.

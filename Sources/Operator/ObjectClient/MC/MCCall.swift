@@ -57,7 +57,7 @@ package final class MCCall {
     /// Prints the lines, or one line of JSON.
     func report(_ lines: [String], _ fields: JSONValue) {
         guard printsJSON else { return lines.forEach { print($0.escapedForTerminal) } }
-        print(JSONValue(fields: ["status": "success"]).merging(fields).compactText)
+        print(String(compact: JSONValue(fields: ["status": "success"]).merging(fields)))
     }
 
     func report(_ text: String, _ fields: KeyValuePairs<String, any Encodable> = [:]) {
@@ -86,7 +86,7 @@ package final class MCCall {
         Terminal.flush()
         guard asJSON else { return Terminal.say("mc: <ERROR> " + message.escapedForTerminal) }
         let error = JSONValue(fields: ["message": message, "cause": ["message": message], "type": "error"])
-        print(JSONValue(fields: ["status": "error", "error": error]).compactText)
+        print(String(compact: JSONValue(fields: ["status": "error", "error": error])))
     }
 
     // MARK: Targets
@@ -168,12 +168,10 @@ package final class MCCall {
     }
 }
 
-extension JSONValue {
-    /// Scripts search for text such as `"status":"success"`.
-    var compactText: String { bytes(in: .compactASCII).text }
+extension String {
+    /// Without spaces, because scripts search for text such as `"status":"success"`.
+    init(compact json: JSONValue) { self = json.bytes(in: .compactASCII).text }
 
-    /// A member for people: a string, or a list of them with commas. Empty if it is missing.
-    func words(_ name: String) -> String { self[name]?.string ?? strings(name).joined(separator: ",") }
-
-    func strings(_ name: String) -> [String] { self[name]?.array?.compactMap(\.string) ?? [] }
+    /// A string, or a list of them with commas. Empty if the value is missing.
+    init(listing json: JSONValue?) { self = [String](json: json).joined(separator: ",") }
 }

@@ -17,7 +17,7 @@ enum MCKeys {
         guard let key = response["credentials"] else { throw CommandError("the response has no keys") }
         call.report(
             [
-                "Access Key: \(key.words("accessKey"))", "Secret Key: \(key.words("secretKey"))",
+                "Access Key: \(String(listing: key["accessKey"]))", "Secret Key: \(String(listing: key["secretKey"]))",
                 "Expiration: \(expiry(of: key))",
             ],
             key.adding(["accountStatus": "enabled"]))
@@ -37,11 +37,12 @@ enum MCKeys {
         let name = call.arguments[1]
         let key = try call.admin().document("info-service-account", ["accessKey": name], isSealed: true)
         let lines = [
-            "AccessKey: \(name)", "ParentUser: \(key.words("parentUser"))", "Status: \(key.words("accountStatus"))",
-            "Name: \(key.words("name"))", "Description: \(key.words("description"))",
+            "AccessKey: \(name)", "ParentUser: \(String(listing: key["parentUser"]))",
+            "Status: \(String(listing: key["accountStatus"]))",
+            "Name: \(String(listing: key["name"]))", "Description: \(String(listing: key["description"]))",
             "Policy: \(key["impliedPolicy"] == .bool(true) ? "implied" : "embedded")", "Expiration: \(expiry(of: key))",
         ]
-        let policy = (try? JSONValue(parsing: key.words("policy").utf8)) ?? .null
+        let policy = (try? JSONValue(parsing: String(listing: key["policy"]).utf8)) ?? .null
         call.report(lines, key.adding(["accessKey": name, "policy": policy]))
     }
 
@@ -49,7 +50,8 @@ enum MCKeys {
         let list = try call.admin().document("list-service-accounts", ["user": call.arguments[1]], isSealed: true)
         for key in list["accounts"]?.array ?? [] {
             call.report(
-                "\(key.words("accessKey").padded(20)) | \(expiry(of: key))", ["accessKey": key.words("accessKey")])
+                "\(String(listing: key["accessKey"]).padded(20)) | \(expiry(of: key))",
+                ["accessKey": String(listing: key["accessKey"])])
         }
     }
 
@@ -83,6 +85,6 @@ enum MCKeys {
 
     /// The API writes "never" as 1970 or as the year 1.
     private static func expiry(of key: JSONValue) -> String {
-        key.words("expiration") < "1971" ? "no-expiry" : key.words("expiration")
+        String(listing: key["expiration"]) < "1971" ? "no-expiry" : String(listing: key["expiration"])
     }
 }

@@ -87,13 +87,14 @@ enum MCLifecycle {
 
     static func export(_ call: MCCall) throws {
         let document = JSONValue(fields: ["Rules": try rules(call)])
-        call.report(document.compactText, ["target": call.arguments[0], "config": document])
+        call.report(String(compact: document), ["target": call.arguments[0], "config": document])
     }
 
     static func list(_ call: MCCall) throws {
         let rules = try rules(call)
         call.report(
-            rules.map(\.compactText), JSONValue(fields: ["target": call.arguments[0], "config": ["Rules": rules]]))
+            rules.map(String.init(compact:)),
+            JSONValue(fields: ["target": call.arguments[0], "config": ["Rules": rules]]))
     }
 
     /// In MinIO's format, which has one transition where Amazon's has a list. Scripts rely on the error.

@@ -11,7 +11,7 @@ enum MCPolicies {
 
     static func show(_ call: MCCall) throws {
         let info = try call.admin().document("info-canned-policy", ["name": call.arguments[1], "v": "2"])
-        call.report(info.compactText, ["policy": call.arguments[1], "policyInfo": info])
+        call.report(String(compact: info), ["policy": call.arguments[1], "policyInfo": info])
     }
 
     static func list(_ call: MCCall) throws {
@@ -46,10 +46,11 @@ enum MCPolicies {
         var query: [String: String] = [:]
         for name in ["user", "group", "policy"] { query[name] = call.line[name[...]] }
         let result = try call.admin().document("idp/builtin/policy-entities", query, isSealed: true)
-        let lines = ["user", "group", "policy"].flatMap { kind in
-            (result[kind + "Mappings"]?.array ?? []).flatMap { mapping in
-                ["\(kind): \(mapping.words(kind))"]
-                    + ["policies", "users", "groups"].flatMap(mapping.strings).map { "  " + $0 }
+        var lines: [String] = []
+        for kind in ["user", "group", "policy"] {
+            for mapping in result[kind + "Mappings"]?.array ?? [] {
+                lines.append("\(kind): \(String(listing: mapping[kind]))")
+                for list in ["policies", "users", "groups"] { lines += [String](json: mapping[list]).map { "  \($0)" } }
             }
         }
         call.report(lines, JSONValue(fields: ["result": result]))

@@ -42,9 +42,9 @@ enum MCServer {
         let info = try call.admin().document("info")
         let servers = (info["servers"]?.array ?? []).flatMap { server in
             [
-                "\(server.words("endpoint")) is \(server.words("state"))",
+                "\(String(listing: server["endpoint"])) is \(String(listing: server["state"]))",
                 "   Uptime: \(Terminal.duration(Int64(server["uptime"]?.integer ?? 0)))",
-                "   Version: \(server.words("version"))",
+                "   Version: \(String(listing: server["version"]))",
             ]
         }
         call.report(servers, JSONValue(fields: ["info": info]))

@@ -14,8 +14,9 @@ enum MCUsers {
         let name = call.arguments[1]
         let user = try call.admin().document("user-info", ["accessKey": name])
         let lines = [
-            "AccessKey: \(name)", "Status: \(user.words("status"))", "PolicyName: \(user.words("policyName"))",
-            "MemberOf: [\(user.strings("memberOf").joined(separator: " "))]",
+            "AccessKey: \(name)", "Status: \(String(listing: user["status"]))",
+            "PolicyName: \(String(listing: user["policyName"]))",
+            "MemberOf: [\([String](json: user["memberOf"]).joined(separator: " "))]",
         ]
         call.report(lines, json(name, user))
     }
@@ -23,7 +24,7 @@ enum MCUsers {
     static func list(_ call: MCCall) throws {
         for user in try call.admin().document("list-users", isSealed: true).members ?? [] {
             let text =
-                "\(user.value.words("status").padded(9))  \(user.name.padded(20))  \(user.value.words("policyName"))"
+                "\(String(listing: user.value["status"]).padded(9))  \(user.name.padded(20))  \(String(listing: user.value["policyName"]))"
             call.report([text], json(user.name, user.value))
         }
     }
@@ -53,10 +54,12 @@ enum MCUsers {
         let name = call.arguments[1]
         let group = try call.admin().document("group", ["group": name])
         call.report(
-            ["Group: \(name)"] + ["Status", "Policy", "Members"].map { "\($0): \(group.words($0.lowercased()))" },
+            ["Group: \(name)"]
+                + ["Status", "Policy", "Members"].map { "\($0): \(String(listing: group[$0.lowercased()]))" },
             JSONValue(fields: [
-                "groupName": name, "members": group.strings("members"), "groupStatus": group.words("status"),
-                "groupPolicy": group.words("policy"),
+                "groupName": name, "members": [String](json: group["members"]),
+                "groupStatus": String(listing: group["status"]),
+                "groupPolicy": String(listing: group["policy"]),
             ]))
     }
 
@@ -66,9 +69,12 @@ enum MCUsers {
     }
 
     private static func json(_ name: String, _ user: JSONValue) -> JSONValue {
-        let (policies, groups) = (user.words("policyName"), user.strings("memberOf").map { ["name": $0] })
+        let (policies, groups) = (
+            String(listing: user["policyName"]), [String](json: user["memberOf"]).map { ["name": $0] }
+        )
         return JSONValue(omittingNil: [
-            "accessKey": name, "policyName": policies.isEmpty ? nil : policies, "userStatus": user.words("status"),
+            "accessKey": name, "policyName": policies.isEmpty ? nil : policies,
+            "userStatus": String(listing: user["status"]),
             "memberOf": groups.isEmpty ? nil : groups,
         ])
     }
