@@ -60,7 +60,7 @@ import Testing
                 case .bucket: facts.bucket = bucket
                 case .accountACL: facts.accountACL = .some(accountACL.map { AccountACL(stored: $0.bytes) })
                 case .tags(let version): facts.tags.append((version, nil))
-                case .acceptsNames, .uploadEncryption, .archive: break
+                case .acceptsNames, .uploadEncryption, .archive, .sourceVersion: break
                 }
             }
         }
