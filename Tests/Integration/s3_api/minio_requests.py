@@ -536,6 +536,14 @@ FORMS = [
     R("POST /forms", "meow", {"key": "/up/${filename}"}, signing="form"),
     R("GET /forms/up/cat.png"),
     *(
+        request
+        for key in ("a.txt", "b.JPG", "c.png/d", "e.unknown")
+        for request in (
+            R("POST /forms", "meow", {"key": key, "file": "image/png", "Content-Type": ""}, signing="form"),
+            R(f"GET /forms/{key}"),
+        )
+    ),
+    *(
         R("POST /forms", "meow", {"key": "b", "conditions": json.dumps(conditions)} | more, signing="form")
         for conditions, more in (
             ([{"key": "other"}], {}),
@@ -625,7 +633,7 @@ EVENTS = [
     R("PUT /settings?notification", notification("one", event="s3:Nonsense")),
     R("PUT /settings?notification", notification("one", event="s3:ObjectAccessed:*")),
     R("PUT /settings?notification", notification("one", event="s3:ObjectAccessed:GetRetention"), row="The events"),
-    R("PUT /settings?notification", notification("one", "one")),
+    R("PUT /settings?notification", notification("one", "one"), row=LAX),
     *setting("notification", notification()),
 ]
 

@@ -9,8 +9,6 @@ import StorageWire
 struct S3FormBody {
     private let request: ProxyRequest
     private var parser: MultipartParser
-    /// The content type of the file's own part, once the fields are read.
-    private(set) var fileType: [UInt8]?
 
     private final class Discarder: BodyConsumer {
         func receive(_ chunk: ByteBuffer) {}
@@ -38,7 +36,6 @@ struct S3FormBody {
             let name = disposition["name"] ?? []
             guard !name.equalsIgnoringCase("file") else {
                 form.substitute(filename: disposition["filename"] ?? [])
-                fileType = headers.value(of: "content-type").map { Array($0) }
                 return form
             }
             var value: [UInt8] = []

@@ -16,8 +16,7 @@ enum S3FormUpload {
         try gate.requirePayer(of: bucket)
         let key = try bucket.dialect.requireKey(Self.key(of: form, request))
         let name = ObjectName(account: bucket.head.account, container: bucket.head.container, object: key)
-        let type = bucket.dialect.isMinIO ? body.fileType ?? Array("application/octet-stream".utf8) : nil
-        let fields = try headerFields(of: form, defaultType: type)
+        let fields = try headerFields(of: form, defaultType: bucket.dialect.isMinIO ? contentType(of: key) : nil)
         request.s3.fields = fields
         if let owner = form.value(of: "x-amz-expected-bucket-owner"), !owner.isEmpty, owner != name.account {
             throw S3Error(.accessDenied)
@@ -72,12 +71,17 @@ enum S3FormUpload {
         return key
     }
 
+    /// MinIO goes by the key's extension, and not by the type of the form's file.
+    private static func contentType(of key: [UInt8]) -> [UInt8] {
+        let suffix = key.lastIndex(of: UInt8(ascii: ".")).map { key[($0 + 1)...].map(ASCII.lower) } ?? []
+        return Array((MediaTypes.byExtension[String(decoding: suffix, as: UTF8.self)] ?? "application/octet-stream").utf8)
+    }
+
     /// The fields that stand for the headers of PutObject.
     private static func headerFields(of form: PostForm, defaultType: [UInt8]?) throws(S3Error) -> [MetadataItem] {
         var fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
             .map { MetadataItem(name: $0.name, value: $0.value) }
-        // An empty field counts, because the form's policy may have demanded it.
-        if let defaultType, form.value(of: "content-type") == nil {
+        if let defaultType, form.value(of: "content-type")?.isEmpty ?? true {
             fields.append(MetadataItem(name: Array("Content-Type".utf8), value: defaultType))
         }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
