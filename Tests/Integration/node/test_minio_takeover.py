@@ -36,7 +36,7 @@ class TakeoverTests(unittest.TestCase):
         log = server.tail(0)
         self.assertIn("going back to it loses", log)
         self.assertEqual(drives.objects(), old)
-        self.assertIn("harmed/lost", drives.findings()["minio-data-left-out"]["message"])
+        self.assertRegex(drives.findings()["minio-data-left-out"]["message"], "^1 object.*harmed/lost")
         app = s3_client(drives.port, "app", "the-apps-secret")
         app.put_object(Bucket="photos", Key="a", Body=b"newer")
         app.delete_object(Bucket="photos", Key="b")

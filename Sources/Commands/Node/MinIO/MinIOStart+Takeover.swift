@@ -90,12 +90,7 @@ extension MinIOStart {
         options.objects.maxDeletions = .max
         let report = try migration.run(to: rootClient(port: port, maxAttempts: 8), options: options, progress: progress)
         takeover.record.folders = try Set(volumes.bucketFolders.map(\.name)).union(volume.buckets()).sorted()
-        takeover.record.omissions =
-            (report.failures.first + report.differences.first).map(\.description) + report.notMoved
-        takeover.record.omissionCount = report.failures.count + report.differences.count + report.notMoved.count
-        takeover.record.incompleteBuckets = report.incompleteBuckets.sorted()
-        takeover.record.isFinished = true
-        try takeover.record.save()
+        try takeover.finish(with: report)
         for line in takeover.record.summary { progress.say(line) }
     }
 

@@ -41,6 +41,20 @@ package struct VolumeTakeover {
         }
     }
 
+    /// Records the end of the copy, and what it has left out.
+    package mutating func finish(with report: MigrationReport) throws {
+        // The comparison finds again what has failed.
+        let failed = Set(report.failures.first.map(\.name))
+        let others = report.differences.first.filter { failed.isDisjoint(with: [$0.name, $0.name + " null"]) }
+        let isCut = report.failures.count > report.failures.first.count
+        let otherCount = max(isCut ? 0 : others.count, report.differences.count - report.failures.count)
+        record.omissions = (report.failures.first + others).map(\.description) + report.notMoved
+        record.omissionCount = report.failures.count + otherCount + report.notMoved.count
+        record.incompleteBuckets = report.incompleteBuckets.sorted()
+        record.isFinished = true
+        try record.save()
+    }
+
     /// Throws if MinIO has written since the copy. A MinIO that has only been started and read has not.
     ///
     /// - Parameter isThorough: whether to walk the drives even if no MinIO seems to have started on them.
