@@ -90,8 +90,8 @@ class DriveTests(unittest.TestCase):
         self.mc("ilm", "rule", "add", "--expire-days", "300", "old/files")
 
         self.old.create_bucket(Bucket="history")
-        self.put("history", "note", 1)
-        self.written[-1]["VersionId"] = "null"
+        # The copy of this null version has another id, so only the listing shows it.
+        self.old.put_object(Bucket="history", Key="note", Body=b"1")
         self.old.put_bucket_versioning(Bucket="history", VersioningConfiguration={"Status": "Enabled"})
         for size in (2, 300_000):
             self.put("history", "note", size)

@@ -122,11 +122,15 @@ struct DriveSource: StoppedMinIO {
 
     func identities() throws -> MinIOIdentities {
         let files = try volume.exportIdentities()
-        return try MinIOIdentities(exportedBy: volume.rootUser ?? "minioadmin", now: .now) { _ in
+        var identities = try MinIOIdentities(exportedBy: volume.rootUser ?? "minioadmin", now: .now) { _ in
             nil
         } file: { path in
             files.first { "iam-assets/\($0.key).json" == path }?.value.encoded
         }
+        if volume.rootUser == nil, !identities.orphanKeys.isEmpty {
+            identities.notes.append("any of those keys that are the root user's, because MINIO_ROOT_USER is not set")
+        }
+        return identities
     }
 
     func serverConfiguration() throws -> [String: [String: [String: String]]] { try volume.configuration() }

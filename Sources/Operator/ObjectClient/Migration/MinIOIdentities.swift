@@ -35,7 +35,7 @@ struct MinIOIdentities {
     private(set) var unreadable: [String: String] = [:]
     /// Whether the export was made with the root user's key, which is not in it.
     private(set) var isByRoot = false
-    private(set) var notes: [String] = []
+    var notes: [String] = []
 
     /// Names the points in which a policy allows less here than at MinIO.
     var changedMeanings: [String] {
