@@ -55,7 +55,9 @@ package final class HTTPListener: Sendable {
                     try loops.serve(channel)
                 }
             }
-        return bootstrap.bind(host: host, port: port).flatMapThrowing { channel in
+        // The resolver refuses "::" where only loopback has IPv6, as in most containers.
+        let numeric = try? SocketAddress(ipAddress: host, port: port)
+        return (numeric.map { bootstrap.bind(to: $0) } ?? bootstrap.bind(host: host, port: port)).flatMapThrowing { channel in
             guard let address = channel.localAddress else { throw ChannelError.ioOnClosedChannel }
             return HTTPListener(address: address, channel: channel, loops: loops)
         }

@@ -20,7 +20,7 @@ class EntryPointTests(unittest.TestCase):
         for name in ("ringfort", "mc"):
             (self.scratch / name).symlink_to(BINARY.resolve())
         path = f"{self.scratch}:{SCRIPTS}:/usr/bin:/bin"
-        self.env = ["env", "-i", f"PATH={path}", f"HOME={self.scratch}", f"MC_CONFIG_DIR={self.scratch}/mc"]
+        self.env = ["env", "-i", f"PATH={path}", f"HOME={self.scratch}", f"MC_CONFIG_DIR={self.scratch}/.mc"]
 
     def run_script(self, *words):
         return subprocess.run([*self.env, *words], cwd=self.scratch, capture_output=True, text=True, timeout=60)

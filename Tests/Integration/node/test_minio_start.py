@@ -18,6 +18,8 @@ from harness.waiting import eventually
 def setUpModule():
     # The ports are fixed, and listen on every address.
     isolation.enter()
+    # As in most containers, only loopback has IPv6.
+    subprocess.run(["ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
 
 
 class Hook(http.server.BaseHTTPRequestHandler):
