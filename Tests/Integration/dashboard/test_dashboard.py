@@ -262,6 +262,10 @@ class ObjectTests(DashboardTestCase):
         self.assertIn("No objects", self.user.get(bucket.url).text)
         self.user.do(self.user.click(bucket, "Versions and deleted objects").row("3 B"), "Make current")
         self.assertEqual(self.user.get("download", id=f"{self.name}/note").body, b"old")
+        self.user.upload(f"{self.name}/note", b"newest")
+        self.user.post(f"objects?action=delete&id={self.name}/note")
+        self.user.do(self.user.click(bucket, "Versions and deleted objects").row("Delete marker"), "Undo deletion")
+        self.assertEqual(self.user.get("download", id=f"{self.name}/note").body, b"newest")
 
     def test_policy_lifecycle_and_cors(self):
         settings = self.user.click(self.make_bucket(), "Bucket settings")

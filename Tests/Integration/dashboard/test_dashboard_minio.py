@@ -210,9 +210,11 @@ class ConsoleTests(unittest.TestCase):
             visitor.do(visitor.get("objects", id=f"{bucket}/note").row("3 B"), "Make current")
             self.assertEqual(self.read(bucket, "note"), b"old")
             self.assertEqual(self.s3.head_object(Bucket=bucket, Key="note")["ServerSideEncryption"], "aws:kms")
+            visitor.post(f"objects?action=copy&id={bucket}/note", bucket=bucket, key="copy")
+            self.assertIn("ServerSideEncryption", self.s3.head_object(Bucket=bucket, Key="copy"))
             visitor.post(f"objects?action=delete&id={bucket}/note")
             page = visitor.get("versions", parent=f"objects/{bucket}/", start="no")
-            self.assertEqual(len(keys(page)), 4)
+            self.assertEqual({key.split("/")[1] for key in keys(page)}, {"note"})
             self.assertNotIn("x-deleted", page.text)
             self.assertEqual(visitor.click(page.row("5 B"), "Download").body, b"newer")
             visitor.do(page.row("Delete marker"), "Undo deletion")
@@ -239,7 +241,7 @@ class ConsoleTests(unittest.TestCase):
             client.get_object(Bucket=bucket, Key="a")
         for name in (member, ROOT):
             page = admin.post("store-users?action=create", name=name, secretKey="taken over", repeated="taken over")
-            self.assertIn(page.status, (404, 409), name)
+            self.assertIn(page.status, (403, 409), name)
         self.store.visitor(member)
 
         for visitor in (self.root, admin):
@@ -249,6 +251,7 @@ class ConsoleTests(unittest.TestCase):
         self.assertEqual(self.root.post("devices?action=replace&id=0", path="/nowhere").status, 403)
         pages = {urllib.parse.urlsplit(url).path.removeprefix("/dashboard/") for url in check_pages(self, self.root)}
         usual = {"", "account", "buckets", "objects", "versions", "download", "findings", "store-keys"}
+        usual |= {"lifecycle-rules", "cors-rules", "replication-rules"}
         self.assertEqual(pages - usual, set(ADMIN_PAGES) - {"devices"})
 
         listing = policy({"Effect": "Allow", "Action": ["admin:ListUsers"]})
