@@ -215,6 +215,8 @@ class ApplicationTests(unittest.TestCase):
 
         missing = {"RoleArn": "arn:aws:iam::admin:role/deleted", "RoleSessionName": "any"}
         self.assertEqual(self.assume_role("new", ann, **missing), "AccessDenied")
+        self.assertEqual(outcome(session.put_object, Key="a"), "ExpiredToken", "unlike at MinIO, it stays ended")
+        session = self.assume_role("new", ann)
         self.assertEqual(outcome(session.put_object, Key="a"), "OK")
         done = run("user", "revoke", "admin:ann", "--yes", "--data", self.data)
         self.assertEqual(done.returncode, 0, done)

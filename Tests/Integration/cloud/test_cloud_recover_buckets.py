@@ -11,6 +11,13 @@ from harness.waiting import eventually
 
 # The node refuses it while it is still being sent.
 LARGE = bytes(20 << 20)
+# A version's id at MinIO, and the one that a migration would give it.
+MINIO_ID, IMPORTED_ID = "664f02b6-b6e8-4a93-94ab-303a8afb6604", "1700000000.00000_420"
+
+
+def as_migrated(request, **_):
+    request.headers["x-ringfort-origin"] = f"import/{IMPORTED_ID} 2"
+    request.headers["x-ringfort-source-version"] = MINIO_ID
 
 
 class IncompleteBucketTests(unittest.TestCase):
@@ -64,7 +71,9 @@ class IncompleteBucketTests(unittest.TestCase):
         replicate(papers, rule("shared", "papers", **encrypted))
         papers.put_object(Key="plain", Body=b"1", ChecksumAlgorithm="SHA256")
         papers.put_object(Key="managed", Body=b"2", ServerSideEncryption="AES256")
-        papers.put_object(Key="old", Body=b"draft")
+        importer = connect(lost)
+        importer.meta.events.register("before-sign.s3.PutObject", as_migrated)
+        importer.put_object(Bucket="papers", Key="old", Body=b"draft")
         for key, body in ("old", LARGE), ("replaced", b"3"):
             papers.put_object(Key=key, Body=body, ServerSideEncryption="aws:kms", SSEKMSKeyId="archive")
         default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "payroll"}}
@@ -94,3 +103,4 @@ class IncompleteBucketTests(unittest.TestCase):
         self.assertTrue(current(papers) == {"plain": b"1", "managed": b"2", "old": LARGE, "replaced": b"4"})
         self.assertEqual([encryption("old"), encryption("replaced")], ["archive", "payroll"])
         self.assertEqual(len(listing(papers)), len(versions) + 1)
+        self.assertEqual(papers.get_object(Key="old", VersionId=MINIO_ID)["Body"].read(), b"draft")
