@@ -121,7 +121,7 @@ extension Gate {
         if facts.bucket == nil { try await lookUp(.bucket, for: access, &facts) }
         guard let bucket = facts.bucket ?? nil, bucket.hasVersions, let key = access.key else { return version }
         guard let plan = bucket.plan(for: key, in: request.cluster) else { throw OperationError(.unknownPolicy) }
-        return try await NullVersion(request.loop, plan).locate() ?? .unversioned
+        return try await NullVersion(request.loop, plan).locate(in: bucket.dialect) ?? .unversioned
     }
 
     private func target(of access: AccessRequest, in bucket: ContainerFacts?) throws -> ObjectTarget? {

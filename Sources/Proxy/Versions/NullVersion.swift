@@ -25,15 +25,25 @@ struct NullVersion {
         return try await isUnderKey() ? .unversioned : nil
     }
 
+    /// The same, or in MinIO's dialect the version that was `null` before a migration.
+    ///
+    /// One that was deleted here still hides it, so that repeating that deletion does not take this one too.
+    func locate(in dialect: BucketDialect) async throws(OperationError) -> VersionChoice? {
+        if let own = try await locate() { return own }
+        guard dialect.isMinIO, let id = try await VersionedKey(loop, plan).find(SourceVersion.null) else { return nil }
+        return try await newest(includesDeleted: true) == nil ? .version(id) : nil
+    }
+
     private func isUnderKey() async throws(OperationError) -> Bool {
         try await loop.records.find(plan.key)?.nullID != nil
     }
 
     /// The newest one among the versions. There may be several, because writes through the Swift API delete none.
-    func newest(after marker: [UInt8] = []) async throws(OperationError) -> VersionID? {
+    func newest(after marker: [UInt8] = [], includesDeleted: Bool = false) async throws(OperationError) -> VersionID? {
         var marker = marker
         while true {
-            let page = try await VersionedKey(loop, plan).page(after: marker, limit: Self.pageSize)
+            let page = try await VersionedKey(loop, plan).page(
+                after: marker, limit: Self.pageSize, includesDeleted: includesDeleted)
             let id = page.rows.lazy.compactMap { VersionName.decode($0.name)?.id }.first(where: \.isNull)
             guard id == nil, let next = page.next else { return id }
             marker = next

@@ -60,9 +60,13 @@ struct VersionedKey {
     }
 
     /// The rows of its versions and delete markers, by descending id.
-    func page(after marker: [UInt8] = [], limit: Int) async throws(OperationError) -> TablePage {
+    func page(after marker: [UInt8] = [], limit: Int, includesDeleted: Bool = false) async throws(OperationError)
+        -> TablePage
+    {
         let table = table
-        return try await loop.replicas.page(table, query(table, limit: limit, after: marker))
+        var query = query(table, limit: limit, after: marker)
+        query.includesDeleted = includesDeleted
+        return try await loop.replicas.page(table, query)
     }
 
     /// Another node can write a version before this one knows that versioning is on, so the key itself is asked.

@@ -112,14 +112,17 @@ class ApplicationTests(unittest.TestCase):
 
     # Version ids
 
+    def migrate(self, name):
+        done = run("migrate", "old", "--data", self.data, "--bucket", name, **self.variables)
+        self.assertEqual(done.returncode, 0, done)
+        return Bucket(s3_client(self.port, *ROOT), name)
+
     def migrated(self, name):
         """Returns the bucket here, and MinIO's and Ringfort's ids of three versions and a delete marker of `k`."""
         old = self.bucket("old", name, ObjectLockEnabledForBucket=True)
         uuids = [old.put_object(Key="k", Body=body)["VersionId"] for body in (b"0", b"1", b"2")]
         uuids.append(old.delete_object(Key="k")["VersionId"])
-        done = run("migrate", "old", "--data", self.data, "--bucket", name, **self.variables)
-        self.assertEqual(done.returncode, 0, done)
-        new = Bucket(s3_client(self.port, *ROOT), name)
+        new = self.migrate(name)
         listing = new.list_object_versions()
         return new, uuids, [row["VersionId"] for row in listing["Versions"][::-1] + listing["DeleteMarkers"]]
 
@@ -163,6 +166,25 @@ class ApplicationTests(unittest.TestCase):
             )
             new.delete_object(**name)
         self.assertEqual([row["VersionId"] for row in new.list_object_versions(Prefix="k")["Versions"]], ids[1::-1])
+
+    def test_an_object_from_before_versioning_is_still_null(self):
+        old = self.bucket("old", "early")
+        for key in "ab":
+            old.put_object(Key=key, Body=b"early")
+        old.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        old.put_object(Key="a", Body=b"late")
+        new = self.migrate("early")
+        response = new.get_object(Key="a", VersionId="null")
+        self.assertEqual((response["Body"].read(), response["VersionId"]), (b"early", "null"))
+        new.delete_object(Key="a", VersionId="null")
+        self.assertEqual([row["Size"] for row in new.list_object_versions(Prefix="a")["Versions"]], [4])
+        self.assertEqual(outcome(new.get_object, Key="a", VersionId="null"), "NoSuchVersion")
+
+        new.put_bucket_versioning(VersioningConfiguration={"Status": "Suspended"})
+        eventually(lambda: new.put_object(Key="b").get("VersionId", "null") == "null", "versioning is suspended")
+        for _ in range(2):
+            new.delete_object(Key="b", VersionId="null")
+        self.assertIn(5, [row["Size"] for row in new.list_object_versions(Prefix="b")["Versions"]])
 
     def test_a_denial_of_one_id_binds_the_other(self):
         new, uuids, ids = self.migrated("denials")

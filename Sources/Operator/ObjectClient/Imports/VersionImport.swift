@@ -148,8 +148,9 @@ struct VersionImport: Sendable {
     /// - Parameter head: `nil` for a delete marker.
     private func identity(_ head: ObjectHead?) throws -> [HTTPField] {
         var fields = [origin]
-        if let uuid = recovered == nil ? entry.minIOVersionID : head?.sourceVersion {
-            fields.append(HTTPField("x-ringfort-source-version", uuid))
+        let isMinIOsNull = entry.isNullVersion && marked?.countsTags == true
+        if let former = recovered != nil ? head?.sourceVersion : isMinIOsNull ? "null" : entry.minIOVersionID {
+            fields.append(HTTPField("x-ringfort-source-version", former))
         }
         // Dated before any change that a client makes here.
         var changes: [String] = []

@@ -111,7 +111,7 @@ extension ReplicaDescription {
             (1...Self.maxSourceKeyLength).contains(text.count) && text.allSatisfy { 33..<127 ~= $0 } ? text : nil
         }
         if let text = fields.value(of: "x-ringfort-source-version") {
-            sourceVersion = SourceVersion(parsing: text).flatMap { $0.fits(source.version) ? $0 : nil }
+            sourceVersion = SourceVersion(stored: text).flatMap { $0.fits(source.version) ? $0 : nil }
             // A replica or a recovery may have had to change the id, which is no reason to refuse the version.
             guard sourceVersion != nil || sender != Self.importer else {
                 throw S3Error(.invalidArgument, "x-ringfort-source-version does not fit the id in x-ringfort-origin.")

@@ -9,6 +9,8 @@ package struct SourceVersion: Equatable, Sendable {
     /// In lower case, with hyphens.
     package let text: [UInt8]
 
+    /// Of an object from before its bucket had versioning, which a migration makes an ordinary version.
+    static let null = SourceVersion(text: VersionChoice.unversioned.text)
     private static let groupLengths = [8, 4, 4, 4, 12]
 
     /// `nil` for anything but a UUID.
@@ -19,6 +21,14 @@ package struct SourceVersion: Equatable, Sendable {
         else { return nil }
         self.text = text.map(ASCII.lower)
     }
+
+    /// As it is stored and replicated: a UUID, or `null`.
+    init?(stored text: [UInt8]) {
+        guard let source = text == Self.null.text ? Self.null : SourceVersion(parsing: text) else { return nil }
+        self = source
+    }
+
+    private init(text: [UInt8]) { self.text = text }
 
     /// The first 13 bits of its MD5, as the importer's `ObjectHistory.importIDs` has them.
     var tieBreak: UInt64 { BodyDigest.md5(text).prefix(2).reduce(0) { $0 << 8 | UInt64($1) } >> 3 }
@@ -35,5 +45,5 @@ extension VersionID {
 }
 
 extension ObjectHead {
-    var sourceVersion: SourceVersion? { item(S3Item.sourceVersion).flatMap { SourceVersion(parsing: $0) } }
+    var sourceVersion: SourceVersion? { item(S3Item.sourceVersion).flatMap { SourceVersion(stored: $0) } }
 }

@@ -100,6 +100,13 @@ final class S3Call: APICall {
             guard sourceVersion.version != .version(.absent) else { return }
             return headers.append("x-amz-version-id", bytes: sourceVersion.name.text)
         }
+        // A migrated version `null` has an ordinary id.
+        if [.get, .head, .delete].contains(request.head.method),
+            parameters.value(of: "versionId")?.equals("null") == true,
+            request.bucket?.dialect.isMinIO == true
+        {
+            return headers.append("x-amz-version-id", "null")
+        }
         // An older `NullVersion` goes by its id.
         let isNamed = parameters.value(of: "versionId")?.elementsEqual(versionID) ?? false
         headers.append(
