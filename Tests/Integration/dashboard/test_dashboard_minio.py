@@ -180,6 +180,10 @@ class ConsoleTests(unittest.TestCase):
             archive = zipfile.ZipFile(io.BytesIO(visitor.get("download", id=f"{bucket}/d/").body))
             found = {name: archive.read(name) for name in archive.namelist()}
             self.assertEqual(found, {"d/empty/": b"", **{name: key.encode() * 30_000 for key, name in names.items()}})
+        empty = self.store.add_bucket()
+        self.assertEqual(
+            zipfile.ZipFile(io.BytesIO(user.get("download", id=f"{empty}/").body)).namelist(), [f"{empty}/"]
+        )
         page = denied.get("download", id=f"{bucket}/d/")
         self.assertEqual(page.status, 409)
         self.assertIn("d/secret", page.errors[0])

@@ -29,7 +29,7 @@ final class FolderDownload {
             rows += batch
             if batch.count < 1000 { break }
         }
-        guard !rows.isEmpty else { throw Fault(404, "The folder is empty.") }
+        if rows.isEmpty { rows = [["name": .string(prefix), "bytes": 0]] }
         guard rows.count <= Self.maxObjects else {
             throw Fault(413, "A download has at most 10,000 objects. Choose a folder within it, or use an S3 client.")
         }
