@@ -48,7 +48,7 @@ package struct Migration {
     }
 
     /// An estimate of what a version takes here besides its bytes.
-    private static let bytesPerVersion: Int64 = 1024
+    private static let overheadBytes: Int64 = 1024
 
     private let source: ImportSource
     private let client: S3Client
@@ -247,7 +247,7 @@ package struct Migration {
     }
 
     private func lackOfRoom(for due: ImportTotals) -> String? {
-        let needed = due.bytes &+ Int64(due.imported) * Self.bytesPerVersion
+        let needed = due.bytes &+ Int64(due.imported) * Self.overheadBytes
         guard let free = options.freeBytes, moves(.room), needed > free else { return nil }
         let inSteps = source.client == nil ? "move a few buckets at a time with --bucket and --delete-source, " : ""
         return "the objects need about \(readableSize(needed)), and the store has room for \(readableSize(free)). "
