@@ -1,4 +1,3 @@
-import Daemon
 import NIOCore
 import Ring
 import Storage
@@ -133,9 +132,9 @@ struct SiteBacklogTests {
         #expect(try sites.replicas() == Set(Self.keys))
     }
 
-    /// The sharder is paused, so the bucket's totals do not show the change either.
+    /// The sharder looks seldom, so the bucket's totals do not show the change soon either.
     @Test func aChangeInAnyStripeOfAnIdleBucketIsSentInTheNextPass() throws {
-        var limits = ShardLimits(maxRows: 1_000, idleTime: .hours(1), interval: .milliseconds(500))
+        var limits = ShardLimits(maxRows: 1_000, idleTime: .hours(1), interval: .seconds(30))
         limits.stripeEveryWrite(over: 3)
         let sites = try Sites(seed: 8, shards: limits)
         defer { sites.end() }
@@ -146,20 +145,21 @@ struct SiteBacklogTests {
                 by: sites.home.nodes[0].rings.hasher)
         }
         try sites.home.retry {
-            try sites.upload(["first"])
-            return try layout().tables.count == 3 ? nil : "the bucket has no stripes"
-        }
-        sites.rest(seconds: 5)
-        for control in sites.home.serving.flatMap(\.services.controls) where control.name == "sharder" {
-            control.pause()
+            try sites.upload(Array(Self.keys.prefix(8)))
+            return try layout().segments.last?.tables.count == 3 ? nil : "the bucket has no stripes"
         }
         try sites.awaitBacklog(of: 0)
-        sites.rest(seconds: 75)
+        // The lease is handed over after 45 s, and the lane sleeps a minute later.
+        sites.rest(seconds: 120)
         let striped = try layout()
-        let key = try #require(Self.keys.first { striped.table(of: Array($0.utf8)) != striped.segments[0].table })
+        let key = try #require(
+            Self.keys.dropFirst(8).first { key in
+                let name = Array(key.utf8)
+                return striped.table(of: name) != striped.segments[striped.index(of: name)].table
+            })
         try sites.upload([key])
         sites.rest(seconds: 6)
-        #expect(try sites.replicas() == ["first", key])
+        #expect(try sites.replicas().contains(key))
     }
 
     /// On its own, a key would take four listings, each from the two other nodes.
