@@ -29,7 +29,7 @@ class MinIOUserTests(unittest.TestCase):
         return self.browser.run("return [...document.querySelectorAll('textarea[readonly]')].map((one) => one.value)")
 
     def test_the_root_user_adds_a_user(self):
-        browser, bucket = self.browser, self.store.add_bucket({"home/bea/note": b"hers"})
+        browser, bucket = self.browser, self.store.add_bucket({"team/bea/note": b"hers"})
         browser.sign_in(ROOT, ROOT_PASSWORD)
         links = browser.run("return [...document.querySelectorAll('nav div a')].map((link) => link.innerText)")
         self.assertEqual(links, ["Overview", "Buckets", "Keys and secrets", "Users and policies", "Disks and usage"])
@@ -46,7 +46,7 @@ class MinIOUserTests(unittest.TestCase):
         browser.click("Create user", "button")
         browser.see("Created bea.")
         client = s3_client(self.store.port, "bea", SECRET)
-        self.assertEqual(client.get_object(Bucket=bucket, Key="home/bea/note")["Body"].read(), b"hers")
+        self.assertEqual(client.get_object(Bucket=bucket, Key="team/bea/note")["Body"].read(), b"hers")
         browser.click("Disks and usage")
         browser.see("Devices")
         browser.click("Usage")
@@ -59,7 +59,7 @@ class MinIOUserTests(unittest.TestCase):
         for file, content in files.items():
             (scratch / file).write_bytes(content)
         browser.sign_in(name, SECRET)
-        for folder in (bucket, "home", name):
+        for folder in (bucket, "team", name):
             browser.click(folder, "table a")
         browser.see("No objects")
         browser.type("[data-folder] input[multiple]", "\n".join(str(scratch / file) for file in files))
@@ -72,7 +72,7 @@ class MinIOUserTests(unittest.TestCase):
         with zipfile.ZipFile(scratch / f"{name}.zip") as archive:
             self.assertTrue({file: archive.read(f"{name}/{file}") for file in files} == files)
 
-        browser.open(f"objects?id={bucket}/home/{name}/small.txt")
+        browser.open(f"objects?id={bucket}/team/{name}/small.txt")
         browser.click("Share")
         browser.click("Share", "dialog button")
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.results()[0]) as response:
@@ -82,7 +82,7 @@ class MinIOUserTests(unittest.TestCase):
         browser.click("Create access key")
         browser.fill(name="laptop" + ENTER)
         client = s3_client(self.store.port, *self.results())
-        self.assertEqual(client.list_objects_v2(Bucket=bucket, Prefix=f"home/{name}/")["KeyCount"], 2)
+        self.assertEqual(client.list_objects_v2(Bucket=bucket, Prefix=f"team/{name}/")["KeyCount"], 2)
         self.store.change(f"store-users?action=disable&id={name}")
         browser.open("buckets")
         browser.see("Sign in to Ringfort")

@@ -51,25 +51,25 @@ class ConsoleTests(unittest.TestCase):
         return [field.raw_text for field in page.main.all("textarea")]
 
     def test_a_user_with_one_folder(self):
-        bucket, other = self.store.add_bucket({"top": b"no", "home/eve/note": b"no"}), self.store.add_bucket({"a": b""})
+        bucket, other = self.store.add_bucket({"top": b"no", "team/eve/note": b"no"}), self.store.add_bucket({"a": b""})
         name = self.store.add_user(home_policy(bucket))
-        user, home = self.store.visitor(name), f"{bucket}/home/{name}/"
+        user, home = self.store.visitor(name), f"{bucket}/team/{name}/"
         eventually(lambda: keys(user.get("buckets")) == [bucket], "only that bucket is listed")
-        self.assertEqual(keys(user.get("objects", id=f"{bucket}/")), [f"{bucket}/home/"])
-        self.assertEqual(keys(user.get("objects", id=f"{bucket}/home/")), [home])
+        self.assertEqual(keys(user.get("objects", id=f"{bucket}/")), [f"{bucket}/team/"])
+        self.assertEqual(keys(user.get("objects", id=f"{bucket}/team/")), [home])
         for key in ("a b+c?#%41.txt", MARKUP):
             user.upload(home + key, b"mine", type="text/plain")
             self.assertEqual(user.get("download", id=home + key).body, b"mine")
         user.do(user.get("objects", id=home), "Create folder", name="empty")
         self.assertEqual(len(keys(user.get("objects", id=home))), 3)
 
-        for key in (f"{bucket}/top", f"{bucket}/home/eve/note", f"{other}/a"):
+        for key in (f"{bucket}/top", f"{bucket}/team/eve/note", f"{other}/a"):
             self.assertEqual(user.get("download", id=key).status, 403, key)
             self.assertEqual(user.put(address("upload", id=key), b"x").status, 403, key)
             self.assertEqual(user.post(address("upload", id=key, step="begin")).status, 403, key)
             self.assertEqual(user.post(address("objects", action="delete", id=key)).status, 403, key)
             self.assertEqual(user.post(address("objects", action="share", id=key), seconds=3600).status, 409, key)
-        for folder in (f"{bucket}/home/eve/", f"{other}/"):
+        for folder in (f"{bucket}/team/eve/", f"{other}/"):
             self.assertIn("not allowed to list", user.get("objects", id=folder).main.text)
             self.assertEqual(user.get("download", id=folder).status, 403)
             self.assertEqual(user.get("versions", parent=f"objects/{folder}").status, 403)

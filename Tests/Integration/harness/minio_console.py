@@ -21,8 +21,8 @@ def policy(*statements):
 
 def home_policy(bucket):
     """The usual one for a folder of each user's own."""
-    own = {"StringLike": {"s3:prefix": ["home/${aws:username}/*"]}}
-    return policy(statement("ListBucket", bucket, Condition=own), statement("*", bucket + "/home/${aws:username}/*"))
+    own = {"StringLike": {"s3:prefix": ["team/${aws:username}/*"]}}
+    return policy(statement("ListBucket", bucket, Condition=own), statement("*", bucket + "/team/${aws:username}/*"))
 
 
 class ConsoleStore:
