@@ -1,6 +1,7 @@
 """Start scripts give the same results with our `mc` and server as with MinIO's."""
 # run.py: level=ci part=store
 
+import functools
 import json
 import pathlib
 import re
@@ -24,6 +25,7 @@ FILES = {
     "empty.json": "{}",
 }
 TIMES = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d")
+cached_client = functools.cache(s3_client)
 
 
 def start_store(folder, add_cleanup, *options):
@@ -60,7 +62,7 @@ class Side(NamedTuple):
         return subprocess.run(["bash", "-eo", "pipefail", "-c", script], capture_output=True, text=True, **options)
 
     def client(self, key="admin", secret=PASSWORD):
-        return s3_client(self.port, key, secret)
+        return cached_client(self.port, key, secret)
 
     def objects(self, bucket):
         return {row["Key"]: row["ETag"] for row in self.client().list_objects_v2(Bucket=bucket).get("Contents", ())}
@@ -157,9 +159,10 @@ class ComparisonTests(unittest.TestCase):
             mc cp -r s/files/merged s/files/copy && mc mv s/files/dot/a.txt s/files/moved
             = mc cp -q -r s/files/merged out >&2 && mc cp -q -r s/files/merged/ out >&2 && find out -type f | sort
             = mc ls -r --summarize s/files/merged && mc ls s/files/kept/ && mc ls s/files/nothing
-            echo piped | mc pipe --attr 'Content-Type=text/x-note;Cache-Control=no-cache;owner=ann' s/files/piped
-            = mc cat s/files/piped s/files/moved && mc stat s/files/piped | sed 's/ *$//' | grep -v Checksum
-            = mc stat --json s/files/piped | grep -o '"size":[0-9]*' && mc stat s/files/merged | grep -c folder
+            = echo piped | mc pipe s/files/piped >&2 && mc cat s/files/piped s/files/moved && mc rm s/files/piped >&2
+            mc cp --attr 'Content-Type=text/x-note;Cache-Control=no-cache;owner=ann' seed/a.txt s/files/note
+            = mc stat s/files/note | sed 's/ *: */: /; s/ *$//' | grep -v Checksum | sort
+            = mc stat --json s/files/note | grep -o '"size":[0-9]*' && mc stat s/files/merged | grep -c folder
             = mc find s/files/merged --name '*.txt' && mc du s/files/merged/
             ! mc stat s/files/nothing
             ! mc rm --force s/files/nothing
@@ -273,7 +276,7 @@ class OwnTests(unittest.TestCase):
             ("mc stat -v s/a", "no flag -v"),
             ("mc mb typo/a", "no alias 'typo'"),
             ("mc cp seed/a.txt typo/a", "'typo' is an alias"),
-            ("mc cp --attr a=b s/a/b s/a/c", "only for uploads"),
+            ("mc cp --attr a=b s/a/b s/a/", "only for uploads"),
             ("mc admin policy attach s readonly --user a --user b", "--user takes one value"),
             ("mc admin user add s ann -secret", "Put -- before"),
             ("mc rm -r --force --dangerous s", "expected ALIAS/BUCKET"),
