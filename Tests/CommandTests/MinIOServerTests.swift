@@ -87,6 +87,8 @@ struct MinIOServerTests {
         #expect(found.defaultBuckets.map(\.name) == ["logs", "site", "drop"])
         #expect(found.defaultBuckets.map(\.access) == [nil, "download", "upload"])
         #expect(try start(using: "").folders == ["/data"])
+        variables = [:]
+        #expect(throws: (any Error).self) { try start(using: "") }
         #expect(refusal("", ["MINIO_DISTRIBUTED_MODE_ENABLED": "yes"]).contains("several servers"))
         #expect(refusal("", ["MINIO_SCHEME": "https"]).contains("no certificate"))
         for entry in ["site:everything", "Site", "a:b:c"] {
@@ -211,7 +213,7 @@ struct MinIOServerTests {
     }
 
     @Test(arguments: [
-        "", "server", "gateway s3", "server /data --ftp address=:8021", "server /data --address", "server /a /a",
+        "server", "gateway s3", "server /data --ftp address=:8021", "server /data --address", "server /a /a",
         "server /data --address 9000", "server /data --console-address :9000", "server http://m{1...4}/data",
         "server /d{2...1}", "server /d{1...4", "server /d...", "server /d{1...300}", "server /{1...99}/{1...99}",
     ])

@@ -12,9 +12,10 @@ package struct VolumeRemoval {
 
     private static let notes = ".minio.deleted"
 
-    package init(_ volume: MinIOVolume) {
+    /// - Parameter others: directories that belong to it, but that MinIO has not finished formatting.
+    package init(_ volume: MinIOVolume, others: [String] = []) {
         self.volume = volume
-        drives = volume.drives.map { FilePath($0) }
+        drives = (volume.drives + others).map { FilePath($0) }
     }
 
     /// Returns the directories that stay, because they hold other files.

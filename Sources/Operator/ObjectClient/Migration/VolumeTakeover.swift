@@ -126,7 +126,10 @@ package struct VolumeTakeover {
         record.deleting = due.sorted()
         try record.save()
         try noteFreed(buckets, of: volume)
-        let removal = VolumeRemoval(volume)
+        let unformatted = record.drives.filter { drive in
+            !volume.drives.contains(drive) && ClusterDirectory.isDirectory("\(drive)/\(TakeoverRecord.systemFolder)")
+        }
+        let removal = VolumeRemoval(volume, others: unformatted)
         var remaining: [String] = []
         for bucket in buckets {
             progress.say("Deleting MinIO's files of \(bucket)")
