@@ -42,7 +42,12 @@ def output(*command, **variables):
 
 
 def space(paths):
-    return sum(path.stat().st_blocks * 512 for drive in paths for path in drive.rglob("*"))
+    """Without the zeros that a device writes ahead of its log, which do not grow with the data."""
+
+    def taken(path):
+        return len(path.read_bytes().rstrip(b"\0")) if path.parent.name == "log" else path.stat().st_blocks * 512
+
+    return sum(taken(path) for drive in paths for path in drive.rglob("*"))
 
 
 class Applications:
