@@ -15,7 +15,8 @@ from harness.operating import s3_client, scratch_directory
 from harness.ringfort import ROOT, Process, free_port, ringfort
 from harness.waiting import eventually
 
-from s3_api.minio_requests import REQUESTS, USERS
+from s3_api.minio_access_requests import USERS
+from s3_api.minio_requests import REQUESTS
 
 KEYS = {"root": ("root-user", "a-long-password")} | {user: (user, "a-long-secret") for user in USERS}
 KEYS |= {"impostor": ("root-user", "another-password"), "stranger": ("unknown", "a-long-password")}
