@@ -181,7 +181,12 @@ class DriveTests(unittest.TestCase):
             self.put("files", key, 200_000, ContentType="image/png")
         self.old.create_bucket(Bucket="intact")
         self.put("intact", "key", 1)
+        self.old.create_bucket(Bucket="unset")
+        self.old.put_bucket_versioning(Bucket="unset", VersioningConfiguration={"Status": "Enabled"})
+        for size in (1, 2):
+            self.put("unset", "note", size)
         self.minio.kill()
+        shutil.rmtree(self.drives[0] / ".minio.sys/buckets/unset")
         bucket = self.drives[0] / "files"
         flip(next(bucket.glob("rotten/*/part.1")), 100_000)
         flip(bucket / "unlisted/xl.meta", 100)
@@ -192,11 +197,14 @@ class DriveTests(unittest.TestCase):
             "encrypted.*MinIO has encrypted it",
             "rotten.*block 1 of part 1 is damaged",
             "unlisted.*does not match its checksum",
+            "unset/note.*1 earlier version.* need versioning",
         ):
             self.assertRegex(report, line)
         self.assertEqual([row["Key"] for row in self.new.list_objects_v2(Bucket="files")["Contents"]], ["whole"])
         self.assertEqual(files([bucket]), before)
         self.assertFalse((self.drives[0] / "intact").exists())
+        self.assertTrue((self.drives[0] / "unset/note/xl.meta").exists())
+        self.assertEqual(self.new.get_object(Bucket="unset", Key="note")["Body"].read(), content(2))
 
         self.minio.start()
         self.assertEqual(self.old.get_object(Bucket="files", Key="encrypted")["Body"].read(), content(10))

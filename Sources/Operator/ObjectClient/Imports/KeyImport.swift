@@ -18,6 +18,8 @@ struct KeyImport {
     private let here: ObjectHistory
     private let original: S3Location
     private let origin: String
+    /// The versions on MinIO's drives for which a bucket without versioning has no place.
+    private let surplus: Int
     private var outcome = Outcome()
 
     private var client: S3Client { pass.copier.client }
@@ -29,6 +31,8 @@ struct KeyImport {
         // Versioning may have been turned on at the source since the pass began.
         let entries = pass.keepsVersions ? there.entries : there.current.map { [$0] } ?? []
         self.there = ObjectHistory(entries: entries, failure: there.failure)
+        let isCut = pass.source.client == nil && !pass.keepsVersions
+        surplus = isCut ? there.entries.count(where: { $0.kind == .object }) - entries.count : 0
         self.here = here
         original = pass.copier.from.appending(key)
         origin = ImportMark.origin(store: pass.source.identity, original)
@@ -54,6 +58,9 @@ struct KeyImport {
         if let failure = there.failure {
             outcome.totals.unattributed = try here.entries.count { try !isOwn($0) }
             return fail("\(original)", failure)
+        }
+        if surplus > 0 {
+            fail("\(original)", "its \(surplus) earlier version(s) need versioning, which the bucket does not have")
         }
         outcome.totals.unattributed = here.entries.count
         var match = try KeyMatch(there, here: here.entries, mark: mark)

@@ -74,7 +74,9 @@ package struct VolumeTakeover {
     }
 
     private func changes(to present: TakeoverRecord) -> [String] {
-        Set(record.digests.keys).union(present.digests.keys).subtracting(record.deleting)
+        // An interrupted deletion explains a change only as long as no MinIO has run since.
+        let deleting = present.fingerprint == record.fingerprint ? record.deleting : []
+        return Set(record.digests.keys).union(present.digests.keys).subtracting(deleting)
             .filter { record.digests[$0] != present.digests[$0] }.sorted()
             .map { $0 == TakeoverRecord.systemFolder ? "the users or policies" : $0 }
     }
