@@ -94,6 +94,8 @@ struct MinIOServerTests {
         for entry in ["site:everything", "Site", "a:b:c"] {
             #expect(refusal("", ["MINIO_DEFAULT_BUCKETS": entry]).contains("MINIO_DEFAULT_BUCKETS"))
         }
+        let beside = try server("server /data", ["MINIO_DEFAULT_BUCKETS": "my_bucket"])
+        #expect(beside.defaultBuckets.isEmpty && beside.ignored == ["MINIO_DEFAULT_BUCKETS"])
     }
 
     @Test func uploadsExpireAfterADuration() throws {

@@ -2,13 +2,17 @@ package import HTTPServer
 import NIOCore
 import Synchronization
 
-/// Keeps clients out of a store that is not complete yet. The process counts as alive meanwhile, and not as ready.
+/// Keeps clients out of a store that is not complete yet.
+///
+/// Most health checks only ask whether the process is alive, so that fails too, except during long work.
 package final class StartGate: Sendable {
     private let isOpen = Atomic(false)
-    private let cause = Mutex<StaticString>("The store is starting.")
+    private let cause = Mutex<StaticString?>(nil)
 
     package init() {}
 
+    /// Announces long work. The process counts as alive from now on, so that no supervisor ends it.
+    ///
     /// - Parameter cause: what refused clients are told from now on. It must need no escaping in XML.
     package func explain(_ cause: StaticString) { self.cause.withLock { $0 = cause } }
 
@@ -54,17 +58,20 @@ package final class StartGate: Sendable {
     }
 
     private func refuse(_ head: RequestHead, _ exchange: HTTPExchange) {
+        let cause = cause.withLock { $0 }
         // A signed request for such a path is about an object.
         if !head.contains(.authorization), head.method == .get || head.method == .head {
             let target = String(decoding: head.pathAndQuery, as: UTF8.self)
-            if let probe = HealthProbe(target: target == "/healthcheck" ? "/minio/health/live" : target) {
+            if let probe = HealthProbe(target: target == "/healthcheck" ? "/minio/health/live" : target),
+                probe.question != nil || cause != nil
+            {
                 return probe.respond(on: exchange) { _, then in then(false) }
             }
         }
         var headers = ResponseHeaders()
         headers.append("Content-Type", "application/xml")
         headers.append("Retry-After", "1")
-        let message = cause.withLock { $0 }
+        let message: StaticString = cause ?? "The store is starting."
         let body = """
             <?xml version="1.0" encoding="UTF-8"?>
             <Error><Code>ServiceUnavailable</Code><Message>\(message)</Message></Error>

@@ -58,17 +58,17 @@ class StartTests(unittest.TestCase):
         server = self.enterContext(subprocess.Popen([BINARY, "minio"], env=variables, stdout=subprocess.DEVNULL))
         self.addCleanup(server.kill)
 
-        def is_healthy(port, host):
+        def is_healthy(port, host, path="cluster"):
             with contextlib.suppress(OSError):
-                return call(port, "GET", "/minio/health/cluster", host=host).status == 200
+                return call(port, "GET", f"/minio/health/{path}", host=host).status == 200
 
-        eventually(lambda: is_healthy(9000, "127.0.0.1"), "the health check passes", pause=0.002)
+        eventually(lambda: is_healthy(9000, "127.0.0.1", "live"), "the health check passes", pause=0.002)
         self.assertEqual(call(9000, "GET", "/", headers={"Host": "site.store.test"}).status, 200)
         s3 = s3_client(9000, "ann", "a-long-password")
         self.assertEqual(len(s3.list_buckets()["Buckets"]), 22)
         self.assertEqual(call(9000, "GET", "/logs/").status, 403)
         self.assertEqual(call(9000, "PUT", "/site/page", b"text").status, 403)
-        self.assertTrue(is_healthy(9000, "::1"))
+        eventually(lambda: is_healthy(9000, "::1"), "the store is healthy over IPv6")
         eventually(lambda: is_healthy(9001, "::1") and is_healthy(9001, "127.0.0.1"), "the console port is healthy")
 
         rule = {"QueueArn": "arn:minio:sqs::HOOK:webhook", "Events": ["s3:ObjectCreated:*"]}

@@ -60,7 +60,10 @@ package struct MinIOServer {
         let firstPool = try MinIOCommandLine.folders(of: [volumes[0]]).count
         parity = try MinIOParity.chosen(
             by: &variables, drives: folders.count, firstPool: firstPool > 1 ? firstPool : folders.count)
-        defaultBuckets = try BitnamiForm.defaultBuckets(&variables)
+        // MinIO itself does not read that variable, so beside its command line a wrong value must not stop the start.
+        let buckets = Result { try BitnamiForm.defaultBuckets(&variables) }
+        defaultBuckets = isBitnami ? try buckets.get() : (try? buckets.get()) ?? []
+        if case .failure = buckets { ignored = ["MINIO_DEFAULT_BUCKETS"] }
         root = try MinIORoot.named(by: &variables)
         wrappingKey = try variables.take(WrappingKey.variable).map(WrappingKey.init)
         region =

@@ -51,7 +51,9 @@ extension MinIOStart {
             try copy(&takeover, to: member, port: port, progress: progress)
             return takeover.record
         }
-        if takeover.record.hasSource, let volume = readableSource(takeover.record, logger: process.logger) {
+        if takeover.record.hasSource, let volume = readableSource(takeover.record, logger: process.logger),
+            try volume.revision() != takeover.record.fingerprint
+        {
             gate.explain("The store is checking that MinIO has not written to its drives.")
             try takeover.requireUnchanged(volume, isThorough: false, progress: progress)
         }

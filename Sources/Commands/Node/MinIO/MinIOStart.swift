@@ -30,8 +30,12 @@ package struct MinIOStart {
         var replicas = min(volumes.folders.count, 3)
         var code = shapes.isEmpty ? server.parity : nil
         // What cannot be copied is refused before anything is written.
-        if let drive = volumes.sourceDrive, try TakeoverRecord.read(on: volumes.folders, clusterID: nil) == nil {
-            guard !volumes.hasStore else { throw MinIOVolumes.sharedWithMinIO(drive) }
+        let record = try volumes.sourceDrive == nil ? nil : TakeoverRecord.read(on: volumes.folders, clusterID: nil)
+        if let drive = volumes.sourceDrive, record == nil, volumes.hasStore {
+            throw MinIOVolumes.sharedWithMinIO(drive)
+        }
+        // A first start may have ended between the record and the rings.
+        if volumes.sourceDrive != nil, !volumes.hasStore, record?.hasBegun != true {
             let source = try MinIOVolume(volumes.folders, variable: Self.variable)
             try source.requireStopped()
             do {
