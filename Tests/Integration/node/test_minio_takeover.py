@@ -42,6 +42,11 @@ class TakeoverTests(unittest.TestCase):
         app.delete_object(Bucket="photos", Key="b")
         app.delete_bucket(Bucket="empty")
         new = drives.objects()
+        # A deletion that fails at its start must not excuse what MinIO writes later.
+        obstacle = drives.paths[0] / ".minio.deleted"
+        obstacle.touch()
+        self.assertIn(obstacle.name, run_advice(log, "--delete-source").stderr)
+        obstacle.unlink()
         self.assertEqual(server.stop(), 0)
         self.assertEqual(drives.files_of_minio(), files)
 
