@@ -23,6 +23,17 @@ struct MinIOWebhookTests {
     }
 
     @Test(arguments: [
+        ("http://c:d@h/x", "a=http://h/x authorization=Basic%20Yzpk"), ("http://other/x", "a=http://other/x"),
+        ("http://h/y", "a=http://h/y authorization=Basic%20YTpi"),
+    ])
+    func aPasswordStaysWithItsServer(url: String, expected: String) throws {
+        var webhook = MinIOWebhook(name: "a")
+        try webhook.apply(["endpoint": "http://a:b@h/x"])
+        try webhook.apply(["endpoint": url])
+        #expect(webhook.entry == expected)
+    }
+
+    @Test(arguments: [
         [:], ["endpoint": "http://h/secret;b=http://other"], ["endpoint": "http://h/ token=secret"],
         ["endpoint": "amqp://h/secret"], ["endpoint": "http://h", "auth_token": "secret\r\nHost: x"],
         ["endpoint": "http://h", "auth_token": String(repeating: "secret", count: 1000)],

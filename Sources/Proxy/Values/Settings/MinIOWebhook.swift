@@ -45,6 +45,12 @@ package struct MinIOWebhook: Equatable, Sendable {
                 throw SettingError("enable of the webhook \(name) must be on or off")
             }
         }
+        // A password may have come from the old URL. It must not override a new one, or go to another server.
+        if let url = values["endpoint"], authorization?.starts(with: "Basic ".utf8) == true,
+            url.split(separator: "/").prefix(2) != endpoint.split(separator: "/").prefix(2)
+        {
+            authorization = nil
+        }
         if let token = values["auth_token"] {
             // A token of two words has its own scheme.
             authorization = token.isEmpty ? nil : Array((token.contains(" ") ? token : "Bearer " + token).utf8)
