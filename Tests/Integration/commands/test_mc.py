@@ -226,7 +226,7 @@ class ComparisonTests(unittest.TestCase):
             ! mc ilm rule add s/aging
             mc ilm add --expiry-days 3 s/aging
             mc ilm rule add s/aging/logs --noncurrent-expire-days 2 --noncurrent-expire-newer 3 --expire-delete-marker
-            mc ilm rule add --prefix p --tags 'a=b&c=d' --size-gt 1MiB --expire-days 1 s/aging
+            mc ilm rule add --prefix p --tags 'a=b&c=d' --size-gt 1MiB --size-lt 3M --expire-days 1 s/aging
             = mc ilm rule ls --json s/aging | grep -o '"Days":[0-9]*'
             mc ilm export s/aging >rules.json && mc ilm rule rm --all --force s/aging
             mc ilm import s/aging <rules.json

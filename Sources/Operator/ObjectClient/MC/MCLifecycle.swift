@@ -115,7 +115,9 @@ enum MCLifecycle {
     private static func filter(prefix: String, _ line: MCCommandLine) throws -> JSONValue {
         func size(_ flag: Substring) throws -> Int64? {
             try line[flag].map { text in
-                guard let size = Quantities.bytes(text) else {
+                // To MinIO's `mc`, 1M is 1MB and not 1MiB.
+                let isDecimal = text.lowercased().last.map { "kmgtp".contains($0) } == true
+                guard let size = Quantities.bytes(isDecimal ? text + "B" : text) else {
                     throw CommandError("--\(flag) takes a size, such as 1MiB")
                 }
                 return size
