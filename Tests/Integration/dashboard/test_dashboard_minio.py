@@ -199,6 +199,13 @@ class ConsoleTests(unittest.TestCase):
         with self.assertRaises((http.client.IncompleteRead, ConnectionResetError)):
             response.read()
 
+    def test_a_download_has_a_limit_on_folders(self):
+        bucket = self.store.add_bucket({f"{number}/" + "a/" * 499 + "x": b"" for number in range(61)})
+        page = self.root.get("download", id=f"{bucket}/")
+        self.assertEqual(page.status, 413)
+        self.assertIn("30,000 folders", page.errors[0])
+        self.assertEqual(self.root.get("download", id=f"{bucket}/0/").status, 200)
+
     def test_tags_locks_and_versions(self):
         for visitor in (self.root, self.store.visitor(self.store.add_user("readwrite"))):
             bucket = self.store.add_bucket(ObjectLockEnabledForBucket=True)

@@ -8,6 +8,8 @@ final class FolderDownload {
     private typealias File = (key: String, name: String, modified: Int64)
 
     private static let maxObjects = 10_000
+    /// The path of each is kept in memory, and one key can have hundreds.
+    private static let maxFolders = 30_000
     private static let maxNamedFailures = 10
 
     private let browser: ObjectBrowser
@@ -33,7 +35,7 @@ final class FolderDownload {
         guard rows.count <= Self.maxObjects else {
             throw Fault(413, "A download has at most 10,000 objects. Choose a folder within it, or use an S3 client.")
         }
-        files = Self.files(of: rows, below: prefix, in: title)[...]
+        files = try Self.files(of: rows, below: prefix, in: title)[...]
     }
 
     /// Once the response has begun, a failure can only break it off. So the objects are checked first.
@@ -88,9 +90,9 @@ final class FolderDownload {
     // MARK: Names
 
     /// Each gets a name of its own below `title`, whatever its key, and also where case does not count.
-    private static func files(of rows: [JSONValue], below prefix: String, in title: String) -> [File] {
+    private static func files(of rows: [JSONValue], below prefix: String, in title: String) throws -> [File] {
         var taken: Set<String> = []
-        let named = rows.map { row -> File in
+        let named = try rows.map { row -> File in
             let key = row["name"]?.plain ?? ""
             var parts = key.utf8.dropFirst(prefix.utf8.count).split(
                 separator: UInt8(ascii: "/"), omittingEmptySubsequences: false
@@ -100,6 +102,9 @@ final class FolderDownload {
             for part in parts {
                 folder += "/" + safe(part)
                 taken.insert(folder.lowercased())
+            }
+            guard taken.count <= maxFolders else {
+                throw Fault(413, "A download has at most 30,000 folders. Choose one of them, or use an S3 client.")
             }
             let name = folder + "/" + (last.isEmpty && row["bytes"] == 0 ? "" : safe(last))
             return (key, name, Moment.seconds(row["last_modified"]?.plain ?? "") ?? 0)
