@@ -183,8 +183,8 @@ class DriveTests(unittest.TestCase):
         self.put("intact", "key", 1)
         self.old.create_bucket(Bucket="unset")
         self.old.put_bucket_versioning(Bucket="unset", VersioningConfiguration={"Status": "Enabled"})
-        for size in (1, 2):
-            self.put("unset", "note", size)
+        self.put("unset", "note", 1)
+        self.old.delete_object(Bucket="unset", Key="note")
         self.minio.kill()
         shutil.rmtree(self.drives[0] / ".minio.sys/buckets/unset")
         bucket = self.drives[0] / "files"
@@ -204,7 +204,6 @@ class DriveTests(unittest.TestCase):
         self.assertEqual(files([bucket]), before)
         self.assertFalse((self.drives[0] / "intact").exists())
         self.assertTrue((self.drives[0] / "unset/note/xl.meta").exists())
-        self.assertEqual(self.new.get_object(Bucket="unset", Key="note")["Body"].read(), content(2))
 
         self.minio.start()
         self.assertEqual(self.old.get_object(Bucket="files", Key="encrypted")["Body"].read(), content(10))

@@ -43,9 +43,12 @@ package struct VolumeTakeover {
 
     /// Records the end of the copy, and what it has left out.
     package mutating func finish(with report: MigrationReport) throws {
-        // The comparison finds again what has failed.
-        let failed = Set(report.failures.first.map(\.name))
-        let others = report.differences.first.filter { failed.isDisjoint(with: [$0.name, $0.name + " null"]) }
+        // The comparison finds again what has failed. The name of a version's failure includes its reason.
+        let failed = report.failures.first.map { $0.name + ": " }
+        let others = report.differences.first.filter { difference in
+            let (plain, null) = (difference.name + ": ", difference.name + " null: ")
+            return !failed.contains { $0.hasPrefix(plain) || $0.hasPrefix(null) }
+        }
         let isCut = report.failures.count > report.failures.first.count
         let otherCount = max(isCut ? 0 : others.count, report.differences.count - report.failures.count)
         record.omissions = (report.failures.first + others).map(\.description) + report.notMoved
