@@ -158,6 +158,10 @@ class ConsoleTests(unittest.TestCase):
         self.assertEqual(self.fetch(link).body, b"a")
         for visitor in (holder, self.store.visitor(*expiring)):
             self.assertEqual(visitor.post("store-keys?action=create").status, 403)
+        for action in ("disable", "enable"):
+            self.assertEqual(user.post(f"store-keys?action={action}&id={narrow[0]}").status, 200)
+        self.assertTrue(is_signed_out(holder))
+        holder = self.store.visitor(*narrow)
         user.do(user.get("account").row(narrow[0]), "Delete")
         self.assertTrue(is_signed_out(holder))
         self.assertEqual(self.fetch(link).status, 403)

@@ -38,19 +38,30 @@ struct KeySessions: Sendable {
         return String(decoding: Array(fields.joined(separator: [32])), as: UTF8.self)
     }
 
-    /// `nil` for another kind of token, once the session has ended, and if the key has another secret or user now.
-    func resume(_ token: String) -> (key: Signer, login: Signer)? {
-        let fields = token.utf8.split(separator: 32).map(Array.init)
-        guard fields.count == 5, fields[0].elementsEqual(Self.tag.utf8), let key = signer(fields[1]),
-            let login = try? users.signer(fields[2], token: fields[3], now: now),
-            key.identity.user == login.identity.user, Self.digest(key, login.secret) == fields[4]
-        else { return nil }
-        return (key, login)
+    /// The session's key; `nil` for another kind of token, and once the session has ended.
+    ///
+    /// A session whose key is disabled or has changed is ended here, so that it stays so if that is undone.
+    func resume(_ token: String) -> Signer? {
+        guard let (name, login, digest) = parts(of: token) else { return nil }
+        if let key = signer(name), key.identity.user == login.identity.user, Self.digest(key, login.secret) == digest {
+            return key
+        }
+        // The request is refused in any case, and the next one tries again.
+        try? end(token)
+        return nil
     }
 
     func end(_ token: String) throws(UserStore.Failure) {
-        guard let login = resume(token)?.login else { return }
+        guard let login = parts(of: token)?.login else { return }
         _ = try users.endLogin(accessKey: login.accessKey, secret: login.secret, token: login.token ?? [], now: ticks())
+    }
+
+    private func parts(of token: String) -> (key: [UInt8], login: Signer, digest: [UInt8])? {
+        let fields = token.utf8.split(separator: 32).map(Array.init)
+        guard fields.count == 5, fields[0].elementsEqual(Self.tag.utf8),
+            let login = try? users.signer(fields[2], token: fields[3], now: now)
+        else { return nil }
+        return (fields[1], login, fields[4])
     }
 
     /// What signs a share link. A signature by a password would let every reader of the link guess it offline, so this
@@ -62,7 +73,14 @@ struct KeySessions: Sendable {
         return (session.accessKey, session.secret, String(decoding: session.token, as: UTF8.self))
     }
 
+    /// Nothing records that a further key was once disabled, so its sessions end with every change of its user.
     private static func digest(_ signer: Signer, _ key: [UInt8]) -> [UInt8] {
-        ByteText.hex(Array(KeyedDigest.sha256.code(of: signer.secret, key: key).prefix(16)))
+        var text = signer.secret
+        if let user = signer.user {
+            let name = EscapedName.decode(user.name, avoiding: [user.account, MinIORootUser.name])
+            let ownKeys = [EscapedName.encode(name), user.qualifiedName, MinIORootUser.keyID(inPath: user.path)]
+            if !ownKeys.contains(signer.accessKey) { text += " \(user.changed)".utf8 }
+        }
+        return ByteText.hex(Array(KeyedDigest.sha256.code(of: text, key: key).prefix(16)))
     }
 }

@@ -36,7 +36,7 @@ extension StoreAccess {
             user: { token in
                 let now = UInt64(clamping: clock.seconds)
                 let name = token.hasPrefix("AUTH_tk") ? users.verify(token.utf8, now: now)?.user : nil
-                guard let signer = name.flatMap({ try? users.signer($0, now: now) }) ?? keySessions.resume(token)?.key,
+                guard let signer = name.flatMap({ try? users.signer($0, now: now) }) ?? keySessions.resume(token),
                     let user = signer.user
                 else { return nil }
                 let keys = AccountKeys(
