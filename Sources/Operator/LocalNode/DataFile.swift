@@ -44,7 +44,7 @@ package struct DataFile: Equatable, Sendable {
             "users.json.lock", DirectoryLock.fileName, "audit/", "cloud/restored-from-*", "device-*.path",
             "last-used.json", "first-start", "request-counts.json", StateRecord.voteHoldMark)
         // Of `minio server`. The other drives have the first, and the second matters only until that is finished.
-        + files(.madeAgain, TakeoverRecord.fileName, "minio-items.json*", "ca-trusted.pem")
+        + files(.madeAgain, TakeoverRecord.fileName, "minio-items.json*", "ca-trusted.pem", "default-bucket.pending")
         // Caches, work in progress, and what has been replaced.
         + files(
             .madeAgain, "cloud/cache/", "cloud/scratch/", "cloud/copies/", "cloud/sqlite/", ".backup/",

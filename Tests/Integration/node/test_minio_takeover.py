@@ -1,6 +1,7 @@
 """`ringfort minio server` starts on the drives of the real MinIO."""
 # run.py: level=ci part=tools
 
+import json
 import os
 import re
 import shlex
@@ -9,6 +10,7 @@ import unittest
 
 from harness import minio
 from harness.operating import run, s3_client
+from harness.ringfort import call
 from harness.takeover import Drives
 
 
@@ -60,11 +62,14 @@ class TakeoverTests(unittest.TestCase):
 
         with drives.minio():
             s3.put_object(Bucket="photos", Key="late", Body=b"late")
+            s3.create_bucket(Bucket="younger")
+            s3.put_object(Bucket="younger", Key="late", Body=b"late")
         refusal = drives.refusal()
         self.assertIn("MinIO has written to these drives since they were copied, in photos", refusal)
         self.assertIn("were not copied", run_advice(refusal, "--accept-loss").stdout)
         server.start()
         self.assertEqual(list(drives.findings()), ["minio-files-remain"])
+        self.assertEqual(drives.objects(), new)
 
         self.assertEqual(run("migrate", drives.paths[0], "--data", drives.data).returncode, 1)
         freed = run_advice(log, "--delete-source")
@@ -73,6 +78,34 @@ class TakeoverTests(unittest.TestCase):
         self.assertEqual(server.stop(), 0)
         server.start()
         self.assertEqual((drives.objects(), drives.findings()), (new, {}))
+
+    def test_an_unfinished_copy_without_its_source_has_a_way_out(self):
+        drives = Drives(self.addCleanup, 1)
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="photos")
+        drives.server.start().stop()
+        record = drives.data / "minio-takeover.json"
+        record.write_text(json.dumps(json.loads(record.read_text()) | {"is_finished": False}))
+        shutil.rmtree(drives.paths[0] / ".minio.sys")
+        self.assertEqual(run_advice(drives.refusal(), "--accept-loss").returncode, 0)
+        drives.server.start()
+        self.assertEqual(drives.objects(), {"photos": {}})
+
+    def test_a_default_bucket_is_complete_or_the_start_fails(self):
+        drives = Drives(self.addCleanup, 1, MINIO_DEFAULT_BUCKETS="site")
+        drives.server.start().stop()
+        # As after a kill between the bucket and its policy.
+        (drives.data / "default-bucket.pending").write_text("site")
+        drives.server.prefix.append("MINIO_DEFAULT_BUCKETS=site:download")
+        drives.server.start()
+        self.assertEqual(call(drives.port, "GET", "/site/").status, 200)
+        drives.s3.delete_bucket_policy(Bucket="site")
+        drives.server.stop()
+        drives.server.start()
+        self.assertEqual(call(drives.port, "GET", "/site/").status, 403)
+        drives.server.stop()
+        drives.server.prefix.append("MINIO_DEFAULT_BUCKETS=two..dots")
+        self.assertIn("cannot create the bucket two..dots", drives.refusal())
 
     def test_a_store_of_its_own_does_not_take_minios_data(self):
         drives = Drives(self.addCleanup, 1)

@@ -1,3 +1,4 @@
+import Daemon
 import Glibc
 import Logging
 import ObjectClient
@@ -24,32 +25,50 @@ extension MinIOStart {
     /// - Parameter foreign: the folders that are MinIO's.
     func createBuckets(port: Int, besides foreign: Set<String>, logger: Logger) throws {
         let client = try rootClient(port: port, maxAttempts: 2)
-        for bucket in server.defaultBuckets {
-            _ = createBucket(bucket.name, access: bucket.access, with: client, logger: logger)
+        func named(_ name: String) throws -> Bucket {
+            Bucket(try S3Location(parsing: S3Location.scheme + name), client)
         }
+        // It names a bucket from before its creation until it has its policy.
+        let mark = volumes.data + "/default-bucket.pending"
+        let pending = try AtomicFile.read(mark, limit: 100).map { String(decoding: $0, as: UTF8.self) }
+        let defaults = server.defaultBuckets
+        for wanted in defaults.filter({ $0.name == pending }) + defaults.filter({ $0.name != pending }) {
+            let bucket = try named(wanted.name)
+            let exists: Bool
+            do { exists = try bucket.exists() } catch  where pending != wanted.name {
+                // A store without its quorum has to start all the same, and its health check fails.
+                logger.error(
+                    "Failed to look for a bucket", metadata: ["bucket": "\(wanted.name)", "error": "\(error)"])
+                continue
+            }
+            guard !exists || pending == wanted.name else { continue }
+            do {
+                try AtomicFile.write(Array(wanted.name.utf8), to: mark)
+                if !exists { try bucket.create() }
+                if let access = wanted.access.flatMap(Bucket.AnonymousAccess.init(named:)) {
+                    try bucket.setAnonymousAccess(access, prefix: "")
+                }
+            } catch {
+                throw CommandError(
+                    "cannot create the bucket \(wanted.name): \(error). To start without it, remove it from "
+                        + "MINIO_DEFAULT_BUCKETS")
+            }
+        }
+        if unlink(mark) == 0 { try AtomicFile.syncDirectory(volumes.data) }
         for (name, path) in volumes.bucketFolders where !foreign.contains(name) {
-            guard createBucket(name, with: client, logger: logger) else { continue }
+            do {
+                if try !named(name).exists() { try named(name).create() }
+            } catch {
+                // It may be anybody's folder, and is no reason not to serve.
+                logger.error(
+                    "Failed to create a bucket for a folder", metadata: ["path": "\(path)", "error": "\(error)"])
+                continue
+            }
             // An empty folder that stayed would bring a deleted bucket back.
             guard rmdir(path) != 0, errno == ENOTEMPTY else { continue }
             logger.warning(
                 "The files in a bucket's folder are not served; upload them with `ringfort sync`",
                 metadata: ["path": "\(path)"])
-        }
-    }
-
-    /// Returns whether it exists now. A failure is no reason not to serve the other buckets.
-    private func createBucket(_ name: String, access: String? = nil, with client: S3Client, logger: Logger) -> Bool {
-        do {
-            let bucket = Bucket(try S3Location(parsing: S3Location.scheme + name), client)
-            guard try !bucket.exists() else { return true }
-            try bucket.create()
-            if let access = access.flatMap(Bucket.AnonymousAccess.init(named:)) {
-                try bucket.setAnonymousAccess(access, prefix: "")
-            }
-            return true
-        } catch {
-            logger.error("Failed to create a bucket", metadata: ["bucket": "\(name)", "error": "\(error)"])
-            return false
         }
     }
 }

@@ -71,6 +71,12 @@ extension MinIOStart {
 
     private func copy(_ takeover: inout VolumeTakeover, to member: Member, port: Int, progress: ImportProgress) throws {
         gate.explain("The store is copying the data that MinIO has left on its drives. Its log shows the progress.")
+        guard takeover.record.hasSource else {
+            throw CommandError(
+                "MinIO's files are gone, and their copy was not finished. Put them back. To go on with the part that "
+                    + "was copied, which may lack objects, settings and users, run "
+                    + takeover.record.command("--accept-loss"))
+        }
         let volume = try MinIOVolume(takeover.record.drives, variable: Self.variable)
         try volume.requireStopped()
         // It fails if a MinIO starts from here on.

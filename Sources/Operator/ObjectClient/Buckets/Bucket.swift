@@ -47,7 +47,7 @@ package struct Bucket {
     }
 
     package func exists() throws -> Bool {
-        try S3Failure.ignoring(404) { try client.send(S3Request("HEAD", location)) } != nil
+        try S3Failure.ignoring(400, 404) { try client.send(S3Request("HEAD", location)) } != nil
     }
 
     /// Fails unless the bucket is empty.

@@ -10,9 +10,10 @@ package struct VolumeTakeover {
 
     package init(_ record: TakeoverRecord) { self.record = record }
 
-    /// `nil` unless `minio server` has finished copying these drives.
+    /// `nil` unless `minio server` has finished copying these drives, or can no longer finish.
     package init?(drives: [String]) throws {
-        guard let found = try TakeoverRecord.read(on: drives, clusterID: nil), found.isFinished else { return nil }
+        guard let found = try TakeoverRecord.read(on: drives, clusterID: nil), found.isFinished || !found.hasSource
+        else { return nil }
         record = found
         guard drives.count == found.drives.count,
             try TakeoverRecord.read(on: [drives[0]], clusterID: found.clusterID) != nil,
@@ -94,9 +95,14 @@ package struct VolumeTakeover {
         if record.omissionCount > 0 {
             losses.append("\(record.omissionCount) object(s) or setting(s) that were not copied")
         }
+        if !record.isFinished { losses.append("what had not been copied when MinIO's files were removed") }
         guard !losses.isEmpty else { return ["Nothing on MinIO's drives has been left out."] }
         try confirm("Go on without \(losses.joined(separator: ", and "))?")
         record = present.record
+        record.isFinished = true
+        // The folder of a bucket that is given up must not become a bucket here.
+        record.folders = Set(record.folders).union(record.digests.keys).subtracting([TakeoverRecord.systemFolder])
+            .sorted()
         (record.omissions, record.omissionCount, record.incompleteBuckets) = ([], 0, [])
         try record.save()
         return ["The store goes on without \(losses.joined(separator: ", and ")). No file has been deleted."]
