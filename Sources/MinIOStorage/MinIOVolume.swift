@@ -22,8 +22,7 @@ package final class MinIOVolume: Sendable {
     package let drives: [String]
     /// Of the first pool.
     package let drivesPerSet: Int
-    /// Names the drives that are missing or damaged.
-    package let warnings: [String]
+    private let driveWarnings: [String]
     /// Those of all pools.
     let sets: [ErasureSet]
     let secrets: VolumeSecrets
@@ -70,9 +69,17 @@ package final class MinIOVolume: Sendable {
         deploymentID = first.format.deployment
         drives = found.map(\.path)
         drivesPerSet = first.format.sets[0].count
-        self.warnings = warnings
+        driveWarnings = warnings
         secrets = VolumeSecrets(variable ?? { getenv($0).map { String(cString: $0) } })
         try requirePools(found: pools.count)
+    }
+
+    /// Names the drives that are missing or damaged, and a check that was not possible.
+    package var warnings: [String] {
+        do { _ = try systemFile("pool.bin") } catch {
+            return driveWarnings + ["\(error). If MinIO had a further pool, name its drives too"]
+        }
+        return driveWarnings
     }
 
     private static func formats(of directories: [String], warnings: inout [String]) throws(VolumeError)

@@ -161,6 +161,12 @@ struct MigrationTests {
         #expect(found.keys.keys.sorted() == ["K1", "K2"])
     }
 
+    @Test func anExpiryThatIsNoDateDoesNotMeanNever() throws {
+        let found = try identities(by: "root", expiry: "tomorrow")
+        #expect(found.unreadable["key K6"]?.hasSuffix("its expiry is no date") == true)
+        #expect(found.keys.keys.sorted() == ["K1", "K2"])
+    }
+
     @Test func onlyAVersionWithoutAnIDIsReadUnderACondition() {
         let entries = [nil, "null", "v1"].map {
             ObjectEntry(location: S3Location(bucket: "b"), etag: "e", versionID: $0)

@@ -181,12 +181,15 @@ class DriveTests(unittest.TestCase):
             self.put("files", key, 200_000, ContentType="image/png")
         self.old.create_bucket(Bucket="intact")
         self.put("intact", "key", 1)
+        self.old.create_bucket(Bucket="ruled")
+        self.mc("ilm", "rule", "add", "--expire-days", "300", "--expire-all-object-versions", "old/ruled")
         self.old.create_bucket(Bucket="unset")
         self.old.put_bucket_versioning(Bucket="unset", VersioningConfiguration={"Status": "Enabled"})
         self.put("unset", "note", 1)
         self.old.delete_object(Bucket="unset", Key="note")
         self.minio.kill()
         shutil.rmtree(self.drives[0] / ".minio.sys/buckets/unset")
+        flip(self.drives[0] / ".minio.sys/pool.bin/xl.meta", 100)
         bucket = self.drives[0] / "files"
         flip(next(bucket.glob("rotten/*/part.1")), 100_000)
         flip(bucket / "unlisted/xl.meta", 100)
@@ -195,6 +198,7 @@ class DriveTests(unittest.TestCase):
         for line in (
             "compressed.txt.*MinIO has compressed it",
             "encrypted.*MinIO has encrypted it",
+            "pool.bin cannot be read.*further pool",
             "rotten.*block 1 of part 1 is damaged",
             "unlisted.*does not match its checksum",
             "unset/note.*1 earlier version.* need versioning",
@@ -204,6 +208,7 @@ class DriveTests(unittest.TestCase):
         self.assertEqual(files([bucket]), before)
         self.assertFalse((self.drives[0] / "intact").exists())
         self.assertTrue((self.drives[0] / "unset/note/xl.meta").exists())
+        self.assertTrue((self.drives[0] / ".minio.sys/buckets/ruled").exists())
 
         self.minio.start()
         self.assertEqual(self.old.get_object(Bucket="files", Key="encrypted")["Body"].read(), content(10))

@@ -488,8 +488,11 @@ package struct Migration {
         let hasBlock = try moves(.publicAccessBlock) && items(of: bucket).restrictsPolicy(at: source.store) == true
         try sync(hasBlock ? [.publicAccessBlock] : settings, of: bucket)
         try sync(hasBlock ? settings : [.publicAccessBlock], of: bucket)
-        report.notMoved += try items(of: bucket).notes() + (moves(.policy) ? items(of: bucket).changedMeanings() : [])
-        if moves(.lifecycle) { report.notMoved += try items(of: bucket).lostRules() }
+        var notes = try items(of: bucket).notes() + (moves(.policy) ? items(of: bucket).changedMeanings() : [])
+        if moves(.lifecycle) { notes += try items(of: bucket).lostRules() }
+        report.notMoved += notes
+        // `--delete-source` would destroy the only copy of those settings.
+        if !notes.isEmpty, moves(.unmovable) { report.incompleteBuckets.insert(bucket.bucket) }
     }
 
     /// They come after the objects, which would otherwise be announced as new.

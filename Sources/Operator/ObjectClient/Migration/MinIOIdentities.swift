@@ -146,6 +146,9 @@ struct MinIOIdentities {
         do { for source in [fields, details] { _ = try source.read(as: Limits.self) } } catch {
             throw CommandError("MinIO's record of it is invalid: \(error)")
         }
+        if let text = details["expiration"]?.string, S3Date.seconds(Array(text.utf8)) == nil {
+            throw CommandError("MinIO's record of it is invalid: its expiry is no date")
+        }
         let expiration = Self.expiration(in: details)
         if let expiration, expiration <= now { return }
         let policy = fields["sessionPolicy"].flatMap { $0["Statement"].items.isEmpty ? nil : $0 }
