@@ -490,8 +490,12 @@ package struct Migration {
         try sync(hasBlock ? settings : [.publicAccessBlock], of: bucket)
         var notes = try items(of: bucket).notes() + (moves(.policy) ? items(of: bucket).changedMeanings() : [])
         if moves(.lifecycle) { notes += try items(of: bucket).lostRules() }
+        leaveBehind(notes, of: bucket)
+    }
+
+    /// `--delete-source` would destroy the only copy of those settings.
+    private mutating func leaveBehind(_ notes: [String], of bucket: S3Location) {
         report.notMoved += notes
-        // `--delete-source` would destroy the only copy of those settings.
         if !notes.isEmpty, moves(.unmovable) { report.incompleteBuckets.insert(bucket.bucket) }
     }
 
@@ -508,8 +512,8 @@ package struct Migration {
             }
             guard case let rules?? = found, !rules.canonicalConfiguration.isEmpty else { return }
             let isMovable = try volume != nil && migration.objection(to: bucket) == nil
-            migration.report.notMoved +=
-                isMovable ? try move.moveRules(rules, of: bucket) : ["the notifications of the bucket \(bucket.bucket)"]
+            let lost = isMovable ? try move.moveRules(rules, of: bucket) : nil
+            migration.leaveBehind(lost ?? ["the notifications of the bucket \(bucket.bucket)"], of: bucket)
         }
     }
 
