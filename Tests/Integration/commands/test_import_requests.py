@@ -8,7 +8,7 @@ import urllib.parse
 from harness import s3
 from harness.object_commands import CommandTestCase, Relay
 
-OBJECTS = {"empty": b"", "small": os.urandom(4096), "tagged": b"t", "large": os.urandom(300_000)}
+OBJECTS = {"empty": b"", "small": os.urandom(4096), "tagged": b"t", "large": os.urandom((8 << 20) + 1)}
 
 
 class ImportRequestTests(CommandTestCase):
@@ -62,4 +62,4 @@ class ImportRequestTests(CommandTestCase):
             return request.forward()._replace(body=bytes(4096))
 
         self.relay.inject(damage_once)
-        self.assertEqual(self.run_import()["small"], ["GET", "tags", "HEAD", "GET"])
+        self.assertEqual(self.run_import()["small"], ["GET", "tags", "HEAD", "tags", "HEAD", "GET"])

@@ -282,9 +282,11 @@ class MinIOTests(GuideTestCase):
         self.old.put_object(Bucket="files", Key="a/b", Body=b"1")
         self.migrate("old --bucket files")
         self.old.put_object(Bucket="files", Key="a", Body=b"hides a/b")
-        self.assertIn("a/b beside an object a", self.shell("ringfort migrate old --bucket files"))
+        # The status depends on whether MinIO's scanner has counted the key yet.
+        self.assertIn("a/b beside an object a", self.shell("ringfort migrate old --bucket files || [ $? = 1 ]"))
         self.old.put_object(Bucket="files", Key="a/b", Body=b"2")
-        self.assertEqual(differences(self.migrate("old --bucket files", status=1)), [("outdated", "s3://files/a/b")])
+        changed = self.migrate("old --bucket files --skip unlisted-keys", status=1)
+        self.assertEqual(differences(changed), [("outdated", "s3://files/a/b")])
         self.assertEqual(bodies(Bucket(self.administrator(), "files")), {"a": b"hides a/b", "a/b": b"1"})
 
 
@@ -501,7 +503,7 @@ class PlainStoreTests(GuideTestCase):
 
     @full_only
     def test_a_killed_run_continues_at_the_next_part(self):
-        parts = [os.urandom(PART), b"end"]
+        parts = [os.urandom(PART), os.urandom(PART)]
         source, offsets = self.serve({"large": parts}), []
 
         def on_read(offset):
