@@ -148,7 +148,7 @@ def describe_bucket(bucket):
         if "TagCount" in row["object"]:
             row["tags"] = response(bucket.get_object_tagging, **version)
     for row in found["list_multipart_uploads"].get("Uploads", []):
-        row["parts"] = response(bucket.list_parts, Key=row["Key"], UploadId=row["UploadId"])
+        row["parts"] = response(bucket.list_parts, Key=row["Key"], UploadId=row["UploadId"], MaxParts=1000)
     # An empty list is left out of a response, and a comparison would then allow any rows.
     found["list_objects_v2"].setdefault("Contents", [])
     found["list_object_versions"].setdefault("DeleteMarkers", [])
