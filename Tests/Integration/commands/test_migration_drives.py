@@ -189,7 +189,8 @@ class DriveTests(unittest.TestCase):
         self.old.delete_object(Bucket="unset", Key="note")
         self.minio.kill()
         shutil.rmtree(self.drives[0] / ".minio.sys/buckets/unset")
-        flip(self.drives[0] / ".minio.sys/pool.bin/xl.meta", 100)
+        pools = self.drives[0] / ".minio.sys/pool.bin/xl.meta"
+        flip(pools, 100)
         bucket = self.drives[0] / "files"
         flip(next(bucket.glob("rotten/*/part.1")), 100_000)
         flip(bucket / "unlisted/xl.meta", 100)
@@ -210,5 +211,6 @@ class DriveTests(unittest.TestCase):
         self.assertTrue((self.drives[0] / "unset/note/xl.meta").exists())
         self.assertTrue((self.drives[0] / ".minio.sys/buckets/ruled").exists())
 
+        flip(pools, 100)
         self.minio.start()
         self.assertEqual(self.old.get_object(Bucket="files", Key="encrypted")["Body"].read(), content(10))
