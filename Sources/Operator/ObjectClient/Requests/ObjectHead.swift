@@ -25,7 +25,10 @@ package struct ObjectHead: Sendable {
     /// The content headers and user metadata, by their names in lower case.
     package var metadata: [String: String] {
         let fields = response.headers.map { (name: $0.name.text.lowercased(), value: $0.value.text) }
-            .filter { ["x-amz-meta-", "x-minio-meta-"].contains(where: $0.name.hasPrefix) || Self.contentHeaders.contains($0.name) }
+            .filter {
+                ["x-amz-meta-", "x-minio-meta-"].contains(where: $0.name.hasPrefix)
+                    || Self.contentHeaders.contains($0.name)
+            }
         return Dictionary(fields.map { ($0.name, $0.value) }) { first, _ in first }
     }
 

@@ -74,7 +74,8 @@ enum S3FormUpload {
     /// MinIO goes by the key's extension, and not by the type of the form's file.
     private static func contentType(of key: [UInt8]) -> [UInt8] {
         let suffix = key.lastIndex(of: UInt8(ascii: ".")).map { key[($0 + 1)...].map(ASCII.lower) } ?? []
-        return Array((MediaTypes.byExtension[String(decoding: suffix, as: UTF8.self)] ?? "application/octet-stream").utf8)
+        return Array(
+            (MediaTypes.byExtension[String(decoding: suffix, as: UTF8.self)] ?? "application/octet-stream").utf8)
     }
 
     /// The fields that stand for the headers of PutObject.
