@@ -15,7 +15,7 @@ from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
-from harness.ringfort import BINARY, Store, call  # noqa: E402
+from harness.ringfort import BINARY, Store, call, ringfort  # noqa: E402
 
 Figures = dict[str, Any]
 SEEKS_PER_SECOND, BYTES_PER_SECOND = 125, 200e6
@@ -186,16 +186,14 @@ def huge(options: argparse.Namespace) -> Figures:
                 end = min(first + 500_000, count)
                 one.each("PUT", range(first, end))
                 print(f"{end:,} of {count:,} objects written", file=sys.stderr, flush=True)
-            # Tables are still being replaced now. The second check is of a bucket at rest.
+        # The large node would go on replacing tables and compacting for long, and that is not the requests' cost.
+        workers = ["auditor", "table-replicator", "sharder", *(f"compactor-d{number}" for number in range(1, 5))]
+        ringfort("workers", "pause", *workers, "--data", large.store.data)
+        for one, count in stores:
             check_listing(one, count)
-            print(f"{count:,} objects listed as written", file=sys.stderr, flush=True)
         large.wait_until_idle()
-        found: Figures = {"objects": options.huge_objects}
+        found: Figures = {"objects": options.huge_objects, "listing": "as written"}
         for method in ("GET", "PUT", "DELETE"):
-            if method == "DELETE":
-                for one, count in stores:
-                    check_listing(one, count)
-                found["listing"] = "as written"
             turns = [[request_cost(one, count, method, turn) for one, count in stores] for turn in range(5)]
             found[method] = {
                 "small_us": statistics.median(few for few, _ in turns),
