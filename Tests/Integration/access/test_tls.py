@@ -10,6 +10,7 @@ import ssl
 import subprocess
 import time
 import urllib.request
+from unittest import mock
 
 import boto3
 import botocore.config
@@ -178,6 +179,9 @@ class CertificateTests(JoinTestCase):
 
     def prepare(self, first):
         self.options = ["--tls-cert", "server.pem"]
+        # A node passes the authorities in this variable on to its clients.
+        self.enterContext(mock.patch.dict(os.environ))
+        os.environ.pop("SSL_CERT_FILE", None)
         os.chdir(self.scratch)
         self.addCleanup(os.chdir, os.path.dirname(os.path.abspath(__file__)))
         self.make("old.example.com")
