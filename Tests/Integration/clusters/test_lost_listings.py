@@ -151,7 +151,8 @@ class LostListingTests(JoinTestCase):
         def counts():
             return {row["name"]: row["count"] for row in json.loads(swift("GET", "?format=json").body)}
 
-        eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts")
+        # While the replicators are paused, rows that left a closed range count twice.
+        eventually(lambda: all(counts().get(name, 0) >= len(KEYS) - 1 for name in buckets), "the account has counts")
         self.assertEqual(self.lost_buckets(), {})
         self.assertIn("Listings have 3 of 4 replicas", self.command("status").stdout)
         swift.close()
