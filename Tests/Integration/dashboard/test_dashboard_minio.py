@@ -204,7 +204,10 @@ class ConsoleTests(unittest.TestCase):
             response.read()
 
     def test_a_download_has_a_limit_on_folders(self):
-        bucket = self.store.add_bucket({f"{number}/" + "a/" * 499 + "x": b"" for number in range(61)})
+        objects = {f"{number}/" + "a/" * 499 + "x": b"" for number in range(61)}
+        bucket = self.store.add_bucket(objects)
+        # Other tests follow the links of whichever bucket is listed first, and this one's download fails.
+        self.addCleanup(self.s3.delete_objects, Bucket=bucket, Delete={"Objects": [{"Key": key} for key in objects]})
         page = self.root.get("download", id=f"{bucket}/")
         self.assertEqual(page.status, 413)
         self.assertIn("30,000 folders", page.errors[0])
