@@ -51,6 +51,15 @@ package final class ContainerFacts: Sendable {
     let isInTransfer: Bool
     /// See `RecoveryMark`.
     package let isBeingRecovered: Bool
+    /// `nil` unless the bucket has a base, or has had a snapshot.
+    package let history: BucketHistory?
+    package var snapshots: SnapshotCatalog { history?.catalog ?? SnapshotCatalog() }
+    package var base: BucketBase? { history?.base }
+    /// The snapshot that `BUCKET--at-NAME` shows. All else, also the name in `head`, is the live bucket's.
+    package var view: Snapshot? { history?.view }
+    private let account: TableHead?
+    /// By snapshot number.
+    private let views = Mutex<[UInt64: ContainerFacts]>([:])
     private let lifecycleItem: ParsedOnce<LifecycleRules>?
     private let corsItem: ParsedOnce<CORSRules>?
     private let websiteItem: ParsedOnce<WebsiteConfiguration>?
@@ -64,7 +73,12 @@ package final class ContainerFacts: Sendable {
     }
 
     /// - Parameter encryption: the default, which may be inherited; see `SegmentEncryption`.
-    init(of hash: PathHash, head: TableHead, account: TableHead?, quotas: Quotas?, encryption: Encryption?) {
+    init(
+        of hash: PathHash, head: TableHead, account: TableHead?, quotas: Quotas?, encryption: Encryption?,
+        view: Snapshot? = nil
+    ) {
+        self.account = account
+        history = BucketHistory(of: head, view: view)
         let flag =
             head.value(of: "X-Container-Rfc-Compliant-Etags") ?? account?.value(of: "X-Account-Rfc-Compliant-Etags")
         quotesETags = flag?.isTrueValue
@@ -108,6 +122,15 @@ extension ContainerFacts {
     convenience init(missing object: ObjectName, _ loop: ProxyLoop) {
         let head = TableHead(account: object.account, container: object.container, policy: 0, created: .never, put: .never)
         self.init(of: loop.hash(account: object.account, container: object.container), head: head)
+    }
+
+    /// The same bucket at one of its snapshots, visible or not.
+    package func viewing(_ snapshot: Snapshot) -> ContainerFacts {
+        if let known = views.withLock({ $0[snapshot.number] }) { return known }
+        let facts = ContainerFacts(
+            of: hash, head: head, account: account, quotas: nil, encryption: encryption, view: snapshot)
+        views.withLock { $0[snapshot.number] = facts }
+        return facts
     }
 
     /// Whether they are still cached. Until then, no deletion of the container can have found it empty.

@@ -1,0 +1,68 @@
+import NIOCore
+package import StorageWire
+
+/// Where a bucket reads the records that it does not have. It is set at the creation, and removed after the fill.
+///
+/// Format: Documentation/formats/table-head.md.
+package enum BucketBase: Equatable, Sendable {
+    case snapshot(Parent)
+    /// The id of a source outside the store, such as MinIO's drives.
+    case foreign(String)
+
+    /// The snapshot of which a bucket is a fork. Both buckets have the same storage policy.
+    package struct Parent: Equatable, Sendable {
+        package var account: [UInt8]
+        package var container: [UInt8]
+        /// The parent's `TableHead.generation`.
+        package var generation: Timestamp
+        package var number: UInt64
+        /// The snapshot's time, at which the expiry of its records is judged.
+        package var time: Timestamp
+        /// How many bases were below the fork at its creation: 1 if the parent had none.
+        package var depth: UInt8
+    }
+
+    package static let item = Array("s3-base".utf8)
+    package static let maxDepth: UInt8 = 4
+    /// Detaches a bucket from its base.
+    package static var removal: ObjectHead.Header { ObjectHead.Header(name: item, value: []) }
+
+    package var parent: Parent? { if case .snapshot(let parent) = self { parent } else { nil } }
+
+    package var header: ObjectHead.Header {
+        var buffer = ByteBuffer()
+        switch self {
+        case .snapshot(let parent):
+            buffer.writeInteger(UInt8(1))
+            buffer.writeShortBytes(parent.account)
+            buffer.writeShortBytes(parent.container)
+            buffer.writeMultipleIntegers(parent.generation.rawValue, parent.number, parent.time.rawValue, parent.depth)
+        case .foreign(let id):
+            buffer.writeInteger(UInt8(2))
+            buffer.writeShortBytes(id.utf8)
+        }
+        return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
+    }
+
+    fileprivate init(stored: [UInt8]) throws(WireError) {
+        var reader = WireReader(ByteBuffer(bytes: stored))
+        switch try reader.integer(UInt8.self) {
+        case 1:
+            self = .snapshot(
+                Parent(
+                    account: try reader.shortBytes(), container: try reader.shortBytes(),
+                    generation: Timestamp(rawValue: try reader.integer()), number: try reader.integer(),
+                    time: Timestamp(rawValue: try reader.integer()), depth: try reader.integer()))
+        case 2: self = .foreign(String(decoding: try reader.shortBytes(), as: UTF8.self))
+        default: throw .malformed("kind of base")
+        }
+        try reader.expectEnd()
+    }
+}
+
+extension TableHead {
+    /// A base that cannot be decoded counts as a foreign one that nobody serves, so its bucket fails with 503.
+    package var base: BucketBase? {
+        storedItem(BucketBase.item).map { (try? BucketBase(stored: $0)) ?? .foreign("") }
+    }
+}
