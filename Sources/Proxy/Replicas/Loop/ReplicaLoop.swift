@@ -25,7 +25,7 @@ package class ReplicaLoop {
     final let windowBudget: WindowBudget
     final let smallDigests: SmallDigests
     final lazy var turns = BackgroundTurns(eventLoop)
-    final let listings = ListingQueue()
+    final let largeListings = ListingQueue()
     final let shards = ShardRoutes()
     final var reservations = ReservationQueues()
     /// Reads that ask a further replica when they take too long.

@@ -46,16 +46,16 @@ extension Replicas {
         sharded: TableHead? = nil, reserve: @escaping (Int) -> Bool
     ) async throws(OperationError) -> ListingPage {
         var needsTurn = query.limit > ListingQueue.smallRows
-        if needsTurn, sharded == nil, !loop.listings.hasRoom {
+        if needsTurn, sharded == nil, !loop.largeListings.hasRoom {
             // The default limit is large but most tables are small, and those need not wait.
             needsTurn = try await read(table, acceptsMinority: acceptsMinority).rows > ListingQueue.smallRows
         }
         if needsTurn {
-            let isTurn = await loop.executor.wait { loop.listings.enter(now: loop.eventLoop.now, then: $0) }
+            let isTurn = await loop.executor.wait { loop.largeListings.enter(now: loop.eventLoop.now, then: $0) }
             guard isTurn else { throw OperationError(StorageFailure(.busy, "too many large listings")) }
         }
         // The turn is passed on later: listings that end at once must not keep the loop to themselves.
-        defer { if needsTurn { loop.afterOthers { [loop] in loop.listings.leave(now: loop.eventLoop.now) } } }
+        defer { if needsTurn { loop.afterOthers { [loop] in loop.largeListings.leave(now: loop.eventLoop.now) } } }
         // The client may have disconnected while it waited.
         if needsTurn, !reserve(0) { throw OperationError(TableListing.outOfMemory) }
         return try await result {

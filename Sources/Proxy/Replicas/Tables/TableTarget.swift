@@ -13,6 +13,8 @@ package struct TableTarget: Sendable {
     private(set) var table = ShardLayout.root
     /// The shard that a worker is to do, if other nodes do the others.
     var share: (table: UInt64, hash: PathHash, range: KeyRange)?
+    /// The number of the snapshot that `Listings` lists in place of the live container. `Replicas` ignores it.
+    package private(set) var snapshot: UInt64?
 
     /// An account.
     package init(cluster: Cluster, account: [UInt8]) {
@@ -46,6 +48,11 @@ package struct TableTarget: Sendable {
         other.hash = cluster.hasher.hash(account: account, container: container, table: id)
         other.primaries = cluster.containers.devices(of: other.hash)
         return other
+    }
+
+    package consuming func at(snapshot: UInt64?) -> TableTarget {
+        self.snapshot = snapshot
+        return self
     }
 
     var isContainer: Bool { kind == .container && table == ShardLayout.root }
