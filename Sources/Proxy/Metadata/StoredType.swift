@@ -9,7 +9,8 @@ package import StorageWire
 ///     image/jpeg;swift_version=1402464677.04188;swift_version_etag=0cc1…;swift_version_bytes=81
 ///
 /// The parameters are in the content type because object servers copy that into listings without reading it. Both APIs
-/// refuse a client's parameter that begins with `reserved`. Only this file knows how they are spelled.
+/// refuse a client's parameter that begins with `reserved`. Only this file knows how they are spelled, but for
+/// the `RecordLabel` that may follow them.
 ///
 /// A value never changes: each way in which an object's type can change is a method that returns a new one.
 package struct StoredType: Equatable, Sendable {
@@ -209,6 +210,11 @@ extension StoredType {
     /// The id of the `pointer` in a stored content type, without decoding the rest.
     static func pointerID(in stored: UnsafeRawBufferPointer) -> VersionID? {
         value(after: ";swift_version=", in: stored).flatMap { VersionID(parsing: $0) }
+    }
+
+    /// Whether a stored content type is that of a delete marker, with or without a label.
+    static func isDeleteMarker(_ stored: UnsafeRawBufferPointer) -> Bool {
+        stored.starts(with: deleteMarker) && stored.count - RecordLabel(in: stored).length == deleteMarker.count
     }
 
     /// `isPending` of a stored content type, without decoding the rest.

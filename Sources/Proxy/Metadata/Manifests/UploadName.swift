@@ -46,10 +46,13 @@ package enum UploadName {
         name.dropFirst(numberPlace).prefix(numberLength).decimal.map { Int($0) }
     }
 
-    /// The storage policy that an object is kept in whatever its container has; `nil` for all but such parts.
+    /// The storage policy that an object is kept in whatever its container has; `nil` for all but such parts, and
+    /// their kept records.
     static func policy(of name: [UInt8]) -> UInt8? {
         let end = numberPlace + numberLength
-        guard name.first == 0, name.count > end + 1, name.starts(with: parts), name[end] == 0 else { return nil }
+        guard name.first == 0, name.count > end + 1 else { return nil }
+        if let kept = KeptName.split(name) { return policy(of: kept.name) }
+        guard name.starts(with: parts), name[end] == 0 else { return nil }
         return name[(end + 1)...].prefix { $0 != UInt8(ascii: ".") }.decimal.flatMap { UInt8(exactly: $0) }
     }
 

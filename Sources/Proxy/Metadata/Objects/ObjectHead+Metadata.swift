@@ -81,7 +81,7 @@ extension TableRow {
 
     /// Of a part.
     package var checksum: ObjectChecksum? {
-        (try? ObjectRowValue(decoding: value)).flatMap { ObjectChecksum(stored: $0.contentType) }
+        (try? ObjectRowValue(decoding: unlabeled.value)).flatMap { ObjectChecksum(stored: $0.contentType) }
     }
 
     /// Of the object's own bytes, as text.
@@ -93,7 +93,7 @@ extension TableRow {
     /// `nil` if the row's value cannot be decoded.
     package var storedType: StoredType? { (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) } }
 
-    package var isDeleteMarker: Bool { readContentType { $0.elementsEqual(StoredType.deleteMarker) } == true }
+    package var isDeleteMarker: Bool { readContentType(StoredType.isDeleteMarker(_:)) == true }
 
     /// Whether it is the row of a version that is not committed yet.
     var isPending: Bool { VersionName.isOne(name) && readContentType(StoredType.isPending(_:)) == true }

@@ -11,7 +11,7 @@ extension ObjectHead {
         return head
     }
 
-    package var isDeleteMarker: Bool { contentType == StoredType.deleteMarker }
+    package var isDeleteMarker: Bool { contentType.withUnsafeBytes(StoredType.isDeleteMarker(_:)) }
 
     /// See `StoredType.isPending`.
     var isPending: Bool { storedType.isPending }
