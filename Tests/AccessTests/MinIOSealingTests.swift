@@ -31,7 +31,7 @@ struct MinIOSealingTests {
     @Test func fragmentsEndWithTheMessage() throws {
         for (length, fragments) in [(0, 1), (16_384, 1), (16_385, 2)] {
             let plain = [UInt8](repeating: 7, count: length)
-            let sealed = try MinIOSealing.seal(plain, password: password)
+            let sealed = try MinIOSealing.seal(plain, password: password, isQuick: plain.count.isMultiple(of: 2))
             #expect(sealed.count == 41 + length + 16 * fragments)
             #expect(try MinIOSealing.open(sealed, password: password) == plain)
         }

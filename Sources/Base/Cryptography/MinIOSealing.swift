@@ -15,11 +15,16 @@ public enum MinIOSealing {
     private static let headerLength = saltLength + 1 + nonceLength
     private static let fragmentLength = 16 << 10
 
-    /// Uses Argon2id and AES-GCM, which all of MinIO's clients can open.
-    public static func seal(_ plain: [UInt8], password: String) throws -> [UInt8] {
+    /// A client that sends this header can open a quick response.
+    public static let quickHeader: StaticString = "x-ringfort-quick-sealing"
+
+    /// - Parameter isQuick: derives the key with PBKDF2, which every server and only some clients can open, and not with
+    ///   Argon2id. That loses nothing: the request's signature already lets an eavesdropper test guesses faster.
+    public static func seal(_ plain: [UInt8], password: String, isQuick: Bool = false) throws -> [UInt8] {
+        let suite = isQuick ? Suite.pbkdf2AESGCM : .argon2idAESGCM
         let (salt, nonce) = (try RandomBytes.make(saltLength), try RandomBytes.make(nonceLength))
-        let stream = try FragmentCipher(.argon2idAESGCM, password: Array(password.utf8), salt: salt, nonce: nonce)
-        var sealed = salt + [Suite.argon2idAESGCM.rawValue] + nonce
+        let stream = try FragmentCipher(suite, password: Array(password.utf8), salt: salt, nonce: nonce)
+        var sealed = salt + [suite.rawValue] + nonce
         // An empty message has one empty fragment.
         for (index, start) in stride(from: 0, to: max(plain.count, 1), by: fragmentLength).enumerated() {
             let end = min(start + fragmentLength, plain.count)

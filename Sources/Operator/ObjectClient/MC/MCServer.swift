@@ -55,7 +55,8 @@ enum MCServer {
         let admin = try call.admin()
         let text = call.arguments.dropFirst().joined(separator: " ")
         let (method, route) = call.line.verb == "set" ? ("PUT", "set-config-kv") : ("DELETE", "del-config-kv")
-        try admin.send(method, route, body: MinIOSealing.seal(Array(text.utf8), password: admin.password))
+        let sealed = try MinIOSealing.seal(Array(text.utf8), password: admin.password, isQuick: true)
+        try admin.send(method, route, body: sealed)
         call.report("Saved the settings.")
     }
 

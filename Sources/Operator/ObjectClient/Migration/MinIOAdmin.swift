@@ -30,7 +30,7 @@ struct MinIOAdmin: Sendable {
             accessKey: Array(endpoint.accessKey.utf8), secretKey: Array(endpoint.secretKey.utf8), region: "")
         let parameters = query.isEmpty ? "" : "?" + S3Request(method, nil, query: query).encodedQuery
         let target = "/minio/admin/v3/" + route + parameters
-        var headers = [HTTPField("Host", endpoint.url.authority)]
+        var headers = [HTTPField("Host", endpoint.url.authority), HTTPField("\(MinIOSealing.quickHeader)", "1")]
         if let token = endpoint.sessionToken { headers.append(HTTPField("x-amz-security-token", token)) }
         return try client.retrying {
             var request = try HTTPClientRequest(method, url: endpoint.scheme + endpoint.url.authority + target)
@@ -57,7 +57,7 @@ struct MinIOAdmin: Sendable {
     func send(_ method: String, _ route: String, _ query: [String: String] = [:], sealing body: JSONValue) throws
         -> [UInt8]
     {
-        try send(method, route, query, body: MinIOSealing.seal(body.encoded, password: password))
+        try send(method, route, query, body: MinIOSealing.seal(body.encoded, password: password, isQuick: true))
     }
 
     /// `nil` if the server lacks the route, the key may not use it, or a proxy keeps it closed.

@@ -42,7 +42,7 @@ struct NotificationMove {
         let line = "\(Self.webhook):\(name) enable=on endpoint=\"\(endpoint)\" auth_token=\"\(token)\""
         let entry = MigrationRecord.Entry(source: MigrationItem.digest(line), target: "")
         guard record.entries["webhook \(name)"] != entry else { return nil }
-        let sealed = try MinIOSealing.seal(Array(line.utf8), password: client.endpoint.secretKey)
+        let sealed = try MinIOSealing.seal(Array(line.utf8), password: client.endpoint.secretKey, isQuick: true)
         do { try MinIOAdmin(client).send("PUT", "set-config-kv", body: sealed) } catch let failure as MinIOAdmin.Failure
         {
             return failure.status == 501

@@ -94,8 +94,10 @@ final class AdminCall: APICall {
         -> [UInt8]
     {
         let (password, queue) = (String(decoding: signer.secret, as: UTF8.self), request.gateway.users.sealing)
+        let isQuick = request.head.value(of: MinIOSealing.quickHeader) != nil
         let work: @Sendable () throws -> [UInt8] = {
-            seals ? try MinIOSealing.seal(body, password: password) : try MinIOSealing.open(body, password: password)
+            guard seals else { return try MinIOSealing.open(body, password: password) }
+            return try MinIOSealing.seal(body, password: password, isQuick: isQuick)
         }
         let user = signer.identity.user
         let result: Result<[UInt8], any Error> = await request.waitForOtherThread { then in
