@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 import StorageWire
@@ -90,6 +91,29 @@ struct RemoteNodeTests {
             logger: Fixture.silent)
         #expect(await node.ask(.status, on: loopback.loop).failure == nil)
         try await node.close().get()
+        try await loopback.stop()
+    }
+
+    @Test func aPeerOnThisMachineIsReachedThroughItsSocketWithoutEncryption() async throws {
+        let loopback = try await Loopback(requiresEncryption: true)
+        var template = Array("/tmp/ringfort-socket-XXXXXX".utf8CString)
+        let folder = try #require(
+            template.withUnsafeMutableBufferPointer { mkdtemp($0.baseAddress!).map { String(cString: $0) } })
+        defer { _ = (unlink("\(folder)/s"), rmdir(folder)) }
+        let socket = FolderSocket("s", in: folder)
+        func isReached(port: Int, _ encryption: LinkEncryption) async throws -> Bool {
+            let node = RemoteNode(
+                host: "127.0.0.1", port: port, socket: socket, group: loopback.group,
+                credentials: Fixture.credentials(), encryption: encryption, logger: Fixture.silent)
+            let reply = await node.ask(.status, on: loopback.loop)
+            try await node.close().get()
+            return reply.failure == nil
+        }
+        #expect(try await isReached(port: loopback.server.port, .required))
+        #expect(try await !isReached(port: 0, .required))
+        try loopback.server.listen(at: socket)
+        #expect(try await isReached(port: 0, .required))
+        #expect(try await isReached(port: 0, .whenAsked))
         try await loopback.stop()
     }
 

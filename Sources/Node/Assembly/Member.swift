@@ -127,6 +127,9 @@ package final class Member: Sendable {
     /// The port for other nodes.
     package var storagePort: Int { listener.port }
 
+    /// Lets the exports of this machine reach its devices without encryption.
+    package func listenLocally() throws { try listener.listen(at: FolderSocket(FolderSocket.storageName, in: directory.path)) }
+
     /// The IP addresses of the nodes, exports and commands that are connected to it.
     package var peerAddresses: Set<String> { listener.peerAddresses }
 

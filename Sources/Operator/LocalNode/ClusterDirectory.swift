@@ -112,6 +112,7 @@ package struct CommandError: Error, CustomStringConvertible {
 ///     DIR/certificate.sealed           this node's certificate and its key, with `--tls` (0600)
 ///     DIR/node.json                    where the running store can be asked
 ///     DIR/exports.sock                 where volume exports ask the running node (0600)
+///     DIR/storage.sock                 where they read and write its devices (0600)
 ///     DIR/health.json                  what the running node knows about its cloud
 ///     DIR/disks.json                   which disk each of its devices was on last
 ///     DIR/devices/NAME/                the devices of this node

@@ -40,7 +40,7 @@ package struct DataFile: Equatable, Sendable {
             "cloud/vault-ca-*.pem", "ovn/", "hypervisor/")
         // What a running node notes for itself. The audit log is in the store, and goes on with a new chain.
         + files(
-            .madeAgain, "node.json", "health.json", "clock.json", "state.json", "exports.sock", "remove-guest-*",
+            .madeAgain, "node.json", "health.json", "clock.json", "state.json", "*.sock", "remove-guest-*",
             "users.json.lock", DirectoryLock.fileName, "audit/", "cloud/restored-from-*", "device-*.path",
             "last-used.json", "first-start", "request-counts.json", StateRecord.voteHoldMark)
         // Of `minio server`. The other drives have the first, and the second matters only until that is finished.

@@ -130,13 +130,16 @@ package final class DetachedProxy: Sendable {
         var previous = state.withLock { $0.remotes }
         var remotes: [String: RemoteNode] = [:]
         var devices: [UInt16: any StorageNode] = [:]
+        let ownFile = try? NodeFile.read(from: directory)
         func link(to id: String?, _ host: String, _ port: Int) -> RemoteNode {
+            let isOwn = ownFile?.host == host && ownFile?.storagePort == port
+            let socket = isOwn ? FolderSocket(FolderSocket.storageName, in: directory.path) : nil
             let address = "\(id ?? "")@\(host):\(port)"
             let remote =
                 previous.removeValue(forKey: address) ?? remotes[address]
                 ?? RemoteNode(
-                    host: host, port: port, node: id, group: group, credentials: credentials, encryption: encryption,
-                    limits: limits, logger: logger)
+                    host: host, port: port, node: id, socket: socket, group: group, credentials: credentials,
+                    encryption: encryption, limits: limits, logger: logger)
             remote.use(encryption)
             remotes[address] = remote
             return remote
@@ -147,7 +150,7 @@ package final class DetachedProxy: Sendable {
         }
         nodes.set(devices)
         let voters = map.cloudVoters.map { link(to: $0.id, $0.host, $0.storagePort) }
-        let own = (try? NodeFile.read(from: directory)).map { file in
+        let own = ownFile.map { file in
             let member = map.nodes.first { $0.host == file.host && $0.storagePort == file.storagePort }
             return link(to: member?.id, file.host, file.storagePort)
         }

@@ -184,8 +184,9 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
         self.wire = wire
         wire.meter = peer.meter
         wire.since = requested
-        let tls = isEncrypted ? peer.credentials.tls : nil
-        let connected = Dialer.connect(host: peer.host, port: peer.port, on: eventLoop) { [eventLoop, peer] in
+        let local = peer.socket?.connectStream()
+        let tls = isEncrypted && local == nil ? peer.credentials.tls : nil
+        let bootstrap: @Sendable () -> ClientBootstrap = { [eventLoop, peer] in
             ClientBootstrap(group: eventLoop)
                 .connectTimeout(peer.limits.connectTimeout)
                 .channelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -199,6 +200,9 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
                     }
                 }
         }
+        let connected =
+            local.map { bootstrap().withConnectedSocket($0) }
+            ?? Dialer.connect(host: peer.host, port: peer.port, on: eventLoop, bootstrap: bootstrap)
         // The initializer runs for every address that is tried, so only the channel that connects gets the handler.
         connected.assumeIsolated().whenComplete { result in
             do {

@@ -14,6 +14,8 @@ final class RemoteLink: @unchecked Sendable {
         var limits: WireLimits
         /// The id that the peer must have; `nil` accepts any node of the cluster.
         var node: String?
+        /// Tried before the address, and never encrypted.
+        var socket: FolderSocket?
         let meter = DistanceMeter()
         let slowDevices = SlowDevices()
         let misdirection = Misdirection()

@@ -15,13 +15,16 @@ package final class RemoteNode: StorageNode {
     /// - Parameters:
     ///   - host: an address or a name.
     ///   - node: the id that the peer must have. If another node responds there, the peer counts as unreachable.
+    ///   - socket: where a peer on this machine may listen too.
     ///   - group: the loops on which calls are made.
     ///   - peers: how many nodes this process has links to, which share its budget of connections.
     package init(
-        host: String, port: Int, node: String? = nil, group: any EventLoopGroup, credentials: WireCredentials,
-        encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(), peers: Int? = nil, logger: Logger
+        host: String, port: Int, node: String? = nil, socket: FolderSocket? = nil, group: any EventLoopGroup,
+        credentials: WireCredentials, encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(),
+        peers: Int? = nil, logger: Logger
     ) {
-        let peer = RemoteLink.Peer(host: host, port: port, credentials: credentials, limits: limits, node: node)
+        let peer = RemoteLink.Peer(
+            host: host, port: port, credentials: credentials, limits: limits, node: node, socket: socket)
         meter = peer.meter
         slowDevices = peer.slowDevices
         misdirection = peer.misdirection

@@ -7,13 +7,18 @@ import Synchronization
 package final class StorageServer: Sendable {
     private let listener: any Channel
     private let door: Door
+    private let bootstrap: @Sendable () -> ServerBootstrap
     private let limits: WireLimits
     private let logger: Logger
     /// The port that it listens on.
     package let port: Int
 
-    private init(listener: any Channel, door: Door, limits: WireLimits, logger: Logger) {
+    private init(
+        listener: any Channel, bootstrap: @escaping @Sendable () -> ServerBootstrap, door: Door, limits: WireLimits,
+        logger: Logger
+    ) {
         self.listener = listener
+        self.bootstrap = bootstrap
         port = listener.localAddress?.port ?? 0
         self.door = door
         self.limits = limits
@@ -33,31 +38,41 @@ package final class StorageServer: Sendable {
         limits: WireLimits = WireLimits(), logger: Logger
     ) -> EventLoopFuture<StorageServer> {
         let door = Door(limits: limits, requiresEncryption: requiresEncryption)
-        let bootstrap = ServerBootstrap(group: group)
-            .serverChannelOption(.backlog, value: 1024)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelOption(.maxMessagesPerRead, value: 4)
-            .childChannelOption(.recvAllocator, value: WireLimits.recvAllocator)
-            .childChannelOption(.writeBufferWaterMark, value: WireLimits.waterMark)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    guard let pass = door.admit(channel) else { throw WireError.refused("too many connections") }
-                    let address = channel.remoteAddress?.ipAddress ?? ""
-                    let owner = ServerConnection(
-                        handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass) },
-                        refused: { door.report($0, of: address, to: logger) })
-                    let connection = WireConnection(
-                        role: .server, credentials: credentials, limits: limits, owner: owner,
-                        eventLoop: channel.eventLoop, node: node)
-                    connection.since = started
-                    let first = FirstByte(credentials.tls) { door.mayEnter(pass, isEncrypted: $0) }
-                    try channel.pipeline.syncOperations.addHandlers(first, connection)
+        @Sendable func bootstrap() -> ServerBootstrap {
+            ServerBootstrap(group: group)
+                .serverChannelOption(.backlog, value: 1024)
+                .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .childChannelOption(.maxMessagesPerRead, value: 4)
+                .childChannelOption(.recvAllocator, value: WireLimits.recvAllocator)
+                .childChannelOption(.writeBufferWaterMark, value: WireLimits.waterMark)
+                .childChannelInitializer { channel in
+                    channel.eventLoop.makeCompletedFuture {
+                        guard let pass = door.admit(channel) else { throw WireError.refused("too many connections") }
+                        let address = channel.remoteAddress?.ipAddress ?? ""
+                        let owner = ServerConnection(
+                            handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass) },
+                            refused: { door.report($0, of: address, to: logger) })
+                        let connection = WireConnection(
+                            role: .server, credentials: credentials, limits: limits, owner: owner,
+                            eventLoop: channel.eventLoop, node: node)
+                        connection.since = started
+                        // Nobody can read a Unix socket on the way.
+                        let isPrivate = channel.localAddress?.protocol == .unix
+                        let first = FirstByte(credentials.tls) { door.mayEnter(pass, isEncrypted: $0 || isPrivate) }
+                        try channel.pipeline.syncOperations.addHandlers(first, connection)
+                    }
                 }
-            }
-        return bootstrap.bind(host: host, port: port).map {
-            StorageServer(listener: $0, door: door, limits: limits, logger: logger)
         }
+        return bootstrap().bind(host: host, port: port).map {
+            StorageServer(listener: $0, bootstrap: bootstrap, door: door, limits: limits, logger: logger)
+        }
+    }
+
+    /// Serves at a socket too, until it closes. Processes of this machine need no encryption there.
+    package func listen(at socket: FolderSocket) throws {
+        let channel = try bootstrap().withBoundSocket(socket.listen(type: FolderSocket.streamType)).wait()
+        listener.closeFuture.whenComplete { _ in channel.close(promise: nil) }
     }
 
     /// Peers that do not encrypt are turned away from now on, or let in again.

@@ -316,7 +316,8 @@ final class WireConnection: ChannelInboundHandler {
     private func endProbe() {
         guard let start = probeStart.take(), let meter, let channel = context?.channel else { return }
         let own = channel.localAddress?.ipAddress
-        meter.noteProbe(eventLoop.now - start, isSameMachine: own != nil && own == channel.remoteAddress?.ipAddress)
+        let isLocal = own.map { $0 == channel.remoteAddress?.ipAddress } ?? (channel.localAddress?.protocol == .unix)
+        meter.noteProbe(eventLoop.now - start, isSameMachine: isLocal)
     }
 
     private func after(_ time: TimeAmount, _ action: @escaping (WireConnection) -> Void) -> Scheduled<Void> {

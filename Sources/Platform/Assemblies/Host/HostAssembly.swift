@@ -106,6 +106,7 @@ package final class HostAssembly: Sendable {
         do {
             let listener = try ExportListener(in: member.directory) { [link] in try link.ask(HostCalls.export, $0) }
             state.withLock { $0.exports = listener }
+            try member.listenLocally()
         } catch { logger.error("Failed to listen for volume exports", metadata: ["error": "\(error)"]) }
     }
 

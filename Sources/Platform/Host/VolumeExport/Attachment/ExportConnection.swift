@@ -3,6 +3,7 @@ import JSON
 import LocalNode
 import NIOCore
 import PlatformKit
+import StorageWire
 
 /// One request and its response, each a JSON packet on a Unix socket.
 ///
@@ -16,8 +17,6 @@ final class ExportConnection {
     private static let greeting = Array("ready".utf8)
     private static let maxPacketBytes = 16 << 10
     private static let requestTimeoutSeconds = 5
-    /// `O_PATH`, which Swift's Glibc module hides.
-    private static let pathOnly: Int32 = 0o10_000_000
 
     private let descriptor: Int32
 
@@ -26,17 +25,13 @@ final class ExportConnection {
 
     /// Connects to the node of a data directory; `nil` if it is not listening.
     static func toNode(of directory: ClusterDirectory, timeoutSeconds: Int) -> ExportConnection? {
-        // The export may run as root, so it follows no link that the directory's owner has put there.
-        let file = open(directory.file(socketName), pathOnly | O_NOFOLLOW | O_CLOEXEC)
-        guard file >= 0 else { return nil }
-        defer { close(file) }
-        // A socket's address has room for only 107 bytes, and the data directory may be deeper.
-        guard let address = try? SocketAddress(unixDomainSocketPath: "/proc/self/fd/\(file)") else { return nil }
-        let descriptor = socket(AF_UNIX, socketType, 0)
-        guard descriptor >= 0 else { return nil }
-        let connection = ExportConnection(descriptor)
-        setTimeout(of: descriptor, seconds: timeoutSeconds)
-        return address.withSockAddr { connect(descriptor, $0, socklen_t($1)) } == 0 ? connection : nil
+        FolderSocket(socketName, in: directory.path).withAddress { address in
+            let descriptor = socket(AF_UNIX, socketType, 0)
+            guard descriptor >= 0 else { return nil }
+            let connection = ExportConnection(descriptor)
+            setTimeout(of: descriptor, seconds: timeoutSeconds)
+            return address.withSockAddr { connect(descriptor, $0, socklen_t($1)) } == 0 ? connection : nil
+        }
     }
 
     deinit { close(descriptor) }

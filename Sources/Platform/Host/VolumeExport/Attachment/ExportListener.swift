@@ -1,7 +1,7 @@
 import Daemon
 import Glibc
 package import LocalNode
-import NIOCore
+import StorageWire
 import Synchronization
 
 /// The node's side of `DIR/exports.sock`, where the exports of this machine ask about their attachments.
@@ -23,7 +23,8 @@ package final class ExportListener: Sendable {
         in directory: ClusterDirectory, handle: @escaping @Sendable (ExportRequest) throws -> ExportResponse
     ) throws {
         path = directory.file(ExportConnection.socketName)
-        descriptor = try Self.listen(in: directory)
+        descriptor = try FolderSocket(ExportConnection.socketName, in: directory.path)
+            .listen(type: ExportConnection.socketType)
         do {
             for _ in 0..<Self.threadCount {
                 let thread = try ServiceThread(named: "exports") { [self] in serve(handle) }
@@ -61,26 +62,5 @@ package final class ExportListener: Sendable {
                 usleep(Self.pauseMicroseconds)
             }
         }
-    }
-
-    private static func listen(in directory: ClusterDirectory) throws -> Int32 {
-        let path = directory.file(ExportConnection.socketName)
-        let folder = try FileError.check("open", directory.path) {
-            open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        }
-        defer { Glibc.close(folder) }
-        // A socket's address has room for only 107 bytes, and the data directory may be deeper.
-        let address = try SocketAddress(unixDomainSocketPath: "/proc/self/fd/\(folder)/\(ExportConnection.socketName)")
-        let listener = try FileError.check("create", path) { socket(AF_UNIX, ExportConnection.socketType, 0) }
-        unlink(path)
-        // Nobody can connect before `listen`, and by then the mode is set.
-        guard address.withSockAddr({ bind(listener, $0, socklen_t($1)) }) == 0, chmod(path, 0o600) == 0,
-            Glibc.listen(listener, SOMAXCONN) == 0
-        else {
-            let error = FileError(operation: "listen on", path: path, code: errno)
-            Glibc.close(listener)
-            throw error
-        }
-        return listener
     }
 }
