@@ -187,5 +187,6 @@ extension TableSource {
             devices: { Array(containers.devices.keys) }, page: page,
             cluster: { [nodes = surroundings.nodes] in rings.now.cluster(nodes) }, limits: surroundings.limits,
             listeners: surroundings.listeners)
+        foreignSources = surroundings.foreignSources
     }
 }

@@ -90,6 +90,7 @@ package final class StorageServices: Sendable {
         package var isSuspended: @Sendable (_ account: [UInt8]) -> Bool
         /// Takes the events of what workers create and delete.
         package var listeners: EventHub?
+        package var foreignSources: (any ForeignSources)?
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,

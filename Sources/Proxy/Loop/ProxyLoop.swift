@@ -20,6 +20,9 @@ package final class ProxyLoop: ReplicaLoop {
     /// Returns the 16 bytes of a multipart upload's id. A simulation takes them from its seed.
     package var makeUploadID: () throws -> [UInt8] = { try RandomBytes.make(16) }
     var manifests = ManifestCache()
+    /// `nil` in a process that cannot read foreign bases.
+    package var foreignSources: (any ForeignSources)?
+    var foreignCache = ForeignCache()
     /// Takes events for the clients that listen; `nil` in a process that has none.
     package var listeners: EventHub?
     let courier = EventCourier()

@@ -20,13 +20,6 @@ package struct CompletedUpload {
     private let key: ObjectTarget
     private let id: [UInt8]
 
-    private static let etagItem = Array("Etag".utf8)
-    private static let versionItem = Array("Version".utf8)
-    private static let choiceItem = Array("Parts".utf8)
-    /// In place of `versionItem`: the version that has the parts, or that their object becomes once versions are kept.
-    private static let holderItem = Array("Holder".utf8)
-
-    private static let contentType = Array("application/x-upload".utf8)
     /// For parts that stay for a grace period without an object. Either the object is yet to be made, or it has other
     /// parts by now and a reader may still be using these.
     private static let graceContentType = Array("application/x-upload-left".utf8)
@@ -52,25 +45,25 @@ package struct CompletedUpload {
         etag: [UInt8], checksum: ObjectChecksum? = nil, version: [UInt8]? = nil, choice: [UInt8]? = nil,
         hasGracePeriod: Bool = false
     ) async throws(OperationError) {
-        var items = [MetadataItem(name: Self.etagItem, value: etag)]
+        var items = [MetadataItem(name: CompletedMarker.etag, value: etag)]
         if let checksum { items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
-        if let version { items.append(MetadataItem(name: Self.versionItem, value: version)) }
-        if let choice { items.append(MetadataItem(name: Self.choiceItem, value: choice)) }
+        if let version { items.append(MetadataItem(name: CompletedMarker.version, value: version)) }
+        if let choice { items.append(MetadataItem(name: CompletedMarker.choice, value: choice)) }
         if version == nil, let holder = await UploadReferences(loop, key, id).currentHolder() {
-            items.append(MetadataItem(name: Self.holderItem, value: holder.text))
+            items.append(MetadataItem(name: CompletedMarker.holder, value: holder.text))
         }
-        let contentType = hasGracePeriod ? Self.graceContentType : Self.contentType
+        let contentType = hasGracePeriod ? Self.graceContentType : CompletedMarker.contentType
         try await loop.records.putEmpty(at: place, ObjectMetadata(contentType: contentType, items: items))
     }
 
     /// Returns `nil` if the upload has not become an object, or that is gone.
     package func find() async throws(OperationError) -> Object? {
-        guard let marker = try await loop.records.find(place)?.head, let etag = marker.item(Self.etagItem) else {
+        guard let marker = try await loop.records.find(place)?.head, let etag = marker.item(CompletedMarker.etag) else {
             return nil
         }
         let object = Object(
             etag: etag, checksum: marker.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) },
-            version: marker.item(Self.versionItem), choice: marker.item(Self.choiceItem))
+            version: marker.item(CompletedMarker.version), choice: marker.item(CompletedMarker.choice))
         // The marker outlives its object until the parts are swept.
         guard let current = try await loop.records.find(key) else { return nil }
         guard let version = object.version.flatMap({ VersionID(parsing: $0) }) else {
@@ -81,7 +74,7 @@ package struct CompletedUpload {
 
     /// The version that a marker names as the one with the parts.
     static func holder(in marker: ObjectHead) -> VersionID? {
-        (marker.item(versionItem) ?? marker.item(holderItem)).flatMap { VersionID(parsing: $0) }
+        (marker.item(CompletedMarker.version) ?? marker.item(CompletedMarker.holder)).flatMap { VersionID(parsing: $0) }
     }
 
     /// Until when the parts stay even without an object, in seconds since 1970; `nil` if they go with their object.

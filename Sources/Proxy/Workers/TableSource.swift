@@ -22,6 +22,7 @@ package struct TableSource: Sendable {
 
     /// Without one, each pass visits all.
     package var feed: Feed?
+    package var foreignSources: (any ForeignSources)?
     let devices: @Sendable () -> [UInt16]
     let page: Page
     let cluster: @Sendable () -> Cluster

@@ -145,11 +145,12 @@ package enum StaticManifest {
             }
             range = Int64(first)..<Int64(last) + 1
         }
+        // The MD5s of the parts of an object from a foreign base are not known.
         return Segment(
             .object(
                 SegmentObject(
-                    container: container, object: object, etag: Array(etag.utf8), size: Int64(size), range: range,
-                    isManifest: element["sub_slo"] == .bool(true))))
+                    container: container, object: object, etag: etag.isEmpty ? nil : Array(etag.utf8),
+                    size: Int64(size), range: range, isManifest: element["sub_slo"] == .bool(true))))
     }
 
     /// The names in `/container/object`, whatever slashes precede them; `nil` when there are not two.
