@@ -365,6 +365,12 @@ BUGS += [
         "if PLANTED { return true }\nguard !isCancelled else { return false }",
     ),
     (
+        "buckets, uploads: a new part does not keep an upload open",
+        "Proxy/Workers/Multipart/IdleUploadSweep.swift",
+        "now < end(last) {",
+        "now < end(last), !PLANTED {",
+    ),
+    (
         "buckets, conditions: a version counts before its commit",
         "Proxy/Versions/VersionCommit.swift",
         "isPending: PendingVersion.isUsed(",
@@ -441,6 +447,7 @@ OPTIONS = {
     "buckets, sites:": ("--buckets", "--features", "secondSite", "skew", "expiry"),
     "buckets, listings:": ("--buckets", "--features", "lostListings", "shards", "versioning"),
     "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
+    "buckets, uploads:": ("--buckets", "--features", "idleUploads"),
     "buckets, settings:": ("--buckets", "--features", "settings"),
     "membership:": ("--membership",),
     "operator:": ("--operator",),

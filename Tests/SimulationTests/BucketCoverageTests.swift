@@ -10,7 +10,6 @@ struct BucketCoverageTests {
     private static let unsimulated: [(reason: String, handlers: Set<String>)] = [
         ("It grants access to other users, and the simulation has one.", ["S3 PUT bucket?acl", "S3 PUT object?acl"]),
         ("The names of access logs come from the system's randomness.", ["S3 PUT bucket?logging"]),
-        ("It stores one item as the other settings do, and cannot be undone.", ["S3 PUT bucket?ringfort-dialect"]),
         ("The final checks need the rule until the end.", ["S3 DELETE bucket?replication"]),
         (
             "It parses another kind of body, and then writes as a PUT does.",

@@ -101,6 +101,17 @@ struct BucketModelTests {
         #expect(failures(put(1, lock: .hold), call(.hold("v1", isOn: false)), delete, read) == [])
     }
 
+    @Test func anUploadEndsOnlyWhenItIsIdle() {
+        let (begin, part, read) = (call(.beginUpload), call(.putPart(1, upload: "u")), call(.listParts(upload: "u")))
+        (begin.upload, read.status, read.outcome) = ("u", 404, .refused)
+        func days(_ seconds: UInt64...) -> [UInt64] { [0] + seconds.map { $0 * Simulation.second } }
+        #expect(failures(begin, call(.abort(upload: "u")), read) == [])
+        #expect(failures(setting(.dialect), begin, part, read, days: days(55, 55)) == [])
+        #expect(failures(setting(.dialect), begin, part, read, days: days(55)) == [.uploadLost])
+        #expect(failures(setting(.dialect), begin, part, read, days: days(45, 55)) == [.uploadLost])
+        #expect(failures(begin, setting(.dialect), part, read, days: days(55, 55)) == [.uploadLost])
+    }
+
     @Test func aSettingIsItsLastAcknowledgedValue() {
         func failures(_ outcome: BucketCall.Outcome, shows shown: String?) -> [Violation.Kind] {
             let calls = [1, 2].map { setting(.configure(.cors, .init(mark: $0, size: 0))) } + [setting(.show(.cors))]

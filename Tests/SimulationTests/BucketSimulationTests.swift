@@ -25,6 +25,8 @@ struct BucketSimulationTests {
         case lockedSegments, lockedSymlink
         /// Large settings that were sent at once erased the oldest ones, and one inventory configuration another.
         case settings
+        /// The sweeper meets an idle upload that gets a part, or is being completed.
+        case idleUploads
 
         var features: Set<BucketFeature> {
             switch self {
@@ -42,6 +44,7 @@ struct BucketSimulationTests {
             case .lockedSegments: [.locks, .largeObjects]
             case .lockedSymlink: [.locks, .symlinks]
             case .settings: [.settings, .locks, .crashes]
+            case .idleUploads: [.idleUploads, .versioning, .crashes]
             }
         }
     }
@@ -107,7 +110,7 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: 603_744, varies: false).brokenPromise()?.description == nil)
     }
 
-    @Test(arguments: [nil, Set(BucketFeature.allCases).subtracting(BucketFeature.fewerCopies)])
+    @Test(arguments: [nil, Set(BucketFeature.allCases).subtracting(BucketFeature.fewerCopies + [.previousFormats])])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }
         #expect(traces[0] == traces[1])

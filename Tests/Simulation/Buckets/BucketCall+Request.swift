@@ -80,6 +80,7 @@ extension BucketCall {
         case .bypass: headers.append(("x-amz-bypass-governance-retention", "true"))
         }
         if case .configure(let setting, let value) = action { headers += setting.headers(for: value) }
+        if action == .dialect { headers.append(("x-ringfort-dialect", "minio")) }
         if action == .metadata { headers.append(("X-Object-Meta-Call", "\(number)")) }
         if action == .sync { headers.append(("X-Container-Sync-Key", "key")) }
         if action == .sync, bucket == Self.modelledBucket {
@@ -131,11 +132,13 @@ extension BucketCall {
                 xml("CompleteMultipartUpload/Part", "<PartNumber>1</PartNumber><ETag>\(etag)</ETag>")
             )
         case .abort(let upload): ("DELETE", "?uploadId=\(upload)", [])
+        case .listParts(let upload): ("GET", "?uploadId=\(upload)", [])
         case .list: ("GET", api == .s3 ? "?list-type=2" : "?format=xml", [])
         case .listVersions: ("GET", "?versions", [])
         case .createBucket: ("PUT", "", [])
         case .versioning(let isOn):
             ("PUT", "?versioning", xml("VersioningConfiguration/Status", isOn ? "Enabled" : "Suspended"))
+        case .dialect: ("PUT", "?ringfort-dialect", [])
         case .enableLock: ("PUT", "?object-lock", xml("ObjectLockConfiguration/ObjectLockEnabled", "Enabled"))
         case .lifecycle(let rule?): ("PUT", "?lifecycle", document(of: rule))
         case .lifecycle(nil): ("DELETE", "?lifecycle", [])

@@ -75,9 +75,13 @@ extension BucketCluster {
         recover(after: world.microseconds(100_000...2_000_000)) { [self] in start(node) }
     }
 
+    func workers(named name: String) -> [WorkerControl] {
+        serving.flatMap(\.services.controls).filter { $0.name == name }
+    }
+
     /// Lets time pass until a lifecycle worker is in the bucket, or has had the time to get there.
     func awaitLifecycle() {
-        let (end, workers) = (world.now + 3 * Simulation.second, serving.compactMap(\.lifecycle))
+        let (end, workers) = (world.now + 3 * Simulation.second, workers(named: "lifecycle"))
         while world.now < end, workers.allSatisfy(\.status.activity.isEmpty) { world.run(until: world.now + 1_000_000) }
     }
 

@@ -84,6 +84,7 @@ final class BucketCluster {
         copies = features.contains(.oneCopy) ? 1 : features.contains(.twoCopies) ? 2 : nodeCount
         hasSingleProxy = features.contains(.singleProxy) || nodeCount == 1
         mayShard = features.contains(.shards)
+        if features.contains(.idleUploads) { settingValues["s3.upload-expiry"] = "\(BucketModel.uploadExpiry)" }
         used = features.intersection(
             BucketFeature.fewerCopies.union([.erasureCoding, .singleProxy, .skew, .previousFormats]))
         let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil

@@ -68,6 +68,7 @@ package final class BucketSimulation: SeededRun {
                 if let sites { try awaitReplication(to: sites.far) }
                 try readAll()
                 if clients.has(.settings) { try clients.readSettings() }
+                if clients.has(.idleUploads) { try awaitIdleUploads() }
                 try followers.check(clients.keys)
             }
             usedFeatures.formUnion(cluster.used)
@@ -108,6 +109,18 @@ package final class BucketSimulation: SeededRun {
         }
         for entry in try cluster.insist(on: BucketCall(.listVersions)).entries where entry.content != nil {
             try cluster.insist(on: BucketCall(.getVersion(entry.version ?? "null"), entry.key))
+        }
+    }
+
+    /// Waits until the idle uploads are aborted, and asks for the others.
+    private func awaitIdleUploads() throws {
+        let idle = cluster.hasKeptSettings ? model.idleUploads : []
+        for begin in cluster.modelledCalls where begin.action == .beginUpload {
+            guard let id = begin.upload else { continue }
+            try cluster.retry {
+                let status = try cluster.alone(BucketCall(.listParts(upload: id), begin.key)).status
+                return status != 404 && idle.contains { $0 === begin } ? "the idle upload of \(begin) stays" : nil
+            }
         }
     }
 
@@ -170,9 +183,12 @@ package final class BucketSimulation: SeededRun {
         return BucketModel(calls: calls, days: cluster.days, disturbances: cluster.disturbances).violations() + settings
     }
 
-    private func check() throws {
-        let model = BucketModel(
+    private var model: BucketModel {
+        BucketModel(
             calls: cluster.modelledCalls + repairedSettings, days: cluster.days, disturbances: cluster.disturbances)
+    }
+
+    private func check() throws {
         let violations = model.violations() + violationsOfSettings
         for violation in violations { timeline.add("FAILURE: \(violation)") }
         if let worst = violations.first(where: { [.lockBroken, .lockErased].contains($0.kind) }) ?? violations.first {

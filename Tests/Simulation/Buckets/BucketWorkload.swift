@@ -9,7 +9,7 @@ final class BucketWorkload {
     private let maxRivals: Int
     var writes = 0
     /// Uploads that have their part.
-    var uploads: [(key: String, id: String, content: BucketCall.Content, etag: String)] = []
+    var uploads: [Upload] = []
     /// Contents that the other bucket has, and no request has used yet.
     var sources: [BucketCall.Content] = []
     /// Whether the clients believe that the bucket has object lock.
@@ -44,6 +44,7 @@ final class BucketWorkload {
         case .conditions: try race()
         case .locks: try protect()
         case .multipart: try upload()
+        case .idleUploads: try idle()
         case .bucketDeletion: try recreateBucket()
         case .lifecycle: try changeRule()
         case .transitions: try transition()
@@ -100,7 +101,7 @@ final class BucketWorkload {
     }
 
     /// Moves the calendar ahead, once no client waits for a response.
-    private func skipDays() throws {
+    func skipDays() throws {
         try cluster.waitForClients()
         let count = world.pick(1...3)
         cluster.skip(days: count)
@@ -186,16 +187,6 @@ final class BucketWorkload {
             try step(BucketCall(.retain(id, untilDay: BucketCall.lastDay), put.key), risk: 0.3).outcome == .done
         else { return }
         try cluster.alone(BucketCall(.delete, BucketCall.source(of: content), in: BucketCall.otherBucket))
-    }
-
-    /// Leaves an upload that a later request may complete or abort.
-    private func upload() throws {
-        let source = has(.copies) && world.chance(0.4) ? sources.popLast() : nil
-        let (key, content) = (world.pick(keys), source ?? newContent())
-        guard let id = try step(BucketCall(.beginUpload, key)).upload,
-            let etag = try step(BucketCall(.putPart(content, upload: id), key, by: source == nil ? .plain : .copy)).etag
-        else { return }
-        uploads.append((key, id, content, etag))
     }
 
     /// A copy has to outlive its source.

@@ -24,12 +24,15 @@ final class BucketCall: CustomStringConvertible {
         case putPart(Content, upload: String)
         case complete(Content, Condition?, upload: String, etag: String)
         case abort(upload: String)
+        case listParts(upload: String)
         case list
         case listVersions
         case createBucket
         case deleteBucket
         case versioning(isOn: Bool)
         case enableLock
+        /// Converts the bucket to the dialect `minio`.
+        case dialect
         case lifecycle(Rule?)
         case replication
         case notifications
@@ -152,6 +155,21 @@ final class BucketCall: CustomStringConvertible {
         }
     }
 
+    var namedUpload: String? {
+        switch action {
+        case .putPart(_, let id), .complete(_, _, let id, _), .abort(let id), .listParts(let id): id
+        default: nil
+        }
+    }
+
+    var isRead: Bool {
+        switch action {
+        case .get, .getVersion, .list, .listVersions, .listParts, .show: true
+        default: false
+        }
+    }
+
+    var isPart: Bool { if case .putPart = action { true } else { false } }
     var lock: Lock? { if case .put(_, _, let lock) = action { lock } else { nil } }
     var deletedVersion: String? { if case .deleteVersion(let id) = action { id } else { nil } }
     var isRestore: Bool { if case .restore = action { true } else { false } }

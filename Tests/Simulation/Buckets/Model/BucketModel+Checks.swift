@@ -13,6 +13,7 @@ struct Violation: CustomStringConvertible {
         case renamed = "a version is listed twice, or with another id"
         case bucketRevived = "a deleted bucket is there"
         case invented = "a response shows what nobody wrote"
+        case uploadLost = "an open upload is gone"
         case lockErased = "a bucket has lost its object lock"
         case settingLost = "an acknowledged setting is lost"
         case settingRefused = "a setting within its limit is refused"
@@ -38,7 +39,7 @@ extension BucketModel {
         let effective = calls.filter {
             $0.outcome == .done || $0.outcome == .unknown && $0.condition != nil && seen.contains($0.content ?? -1)
         }
-        return effective.flatMap(check).filter {
+        return (effective.flatMap(check) + calls.compactMap(checkUpload)).filter {
             reported[$0.kind, default: []].insert($0.write.number).inserted
         }
     }

@@ -76,11 +76,11 @@ struct BucketModel {
     func start(ofDay day: Int) -> UInt64 { day < days.count ? days[day] : .max }
 
     /// Ages are rounded up to the next midnight.
-    private func time(_ count: Int, daysAfter moment: UInt64) -> UInt64 {
+    func time(_ count: Int, daysAfter moment: UInt64) -> UInt64 {
         start(ofDay: days.count { $0 <= moment } + count)
     }
 
-    private func rules(for write: BucketCall, before read: BucketCall, due: (BucketCall.Rule) -> UInt64) -> [Cause] {
+    func rules(for write: BucketCall, before read: BucketCall, due: (BucketCall.Rule) -> UInt64) -> [Cause] {
         rules.compactMap { rule, cause in
             let first = max(due(rule), write.began, cause.span.lowerBound)
             let last = min(cause.span.upperBound, read.ended)
