@@ -23,11 +23,12 @@ package struct ContainerRowValue: Equatable, Sendable {
 extension TableRow {
     /// What an account lists of a container with this head and these sums, if the container is there, and that it is gone if not.
     package init(container head: TableHead, bytes: Int64, count: Int64, lastChange: Timestamp) {
-        let isLive = head.isLive(rows: count)
+        let isLive = head.isLive(rows: count) && !head.isUnlisted
         // A container that an object kept alive through its deletion is listed again, above the tombstone of that.
         let deleted = isLive && head.deleted > .never ? Timestamp(rawValue: head.deleted.rawValue + 1) : head.deleted
         self.init(
-            name: head.container, timestamp: max(head.put, deleted, lastChange), deleted: !isLive, policy: head.policy,
-            bytes: bytes, count: count, value: ContainerRowValue(put: head.put).encoded())
+            name: head.container, timestamp: max(head.put, deleted, lastChange, head.unlistedSince ?? .never),
+            deleted: !isLive, policy: head.policy, bytes: bytes, count: count,
+            value: ContainerRowValue(put: head.put).encoded())
     }
 }

@@ -109,7 +109,9 @@ package final class AccountReporter: @unchecked Sendable {
         heads(of: table).whenSuccess { [self] heads in
             underWay -= 1
             guard let heads else { return server.changes.insert(table) }
-            if heads.allSatisfy({ $0.put <= head.deleted }) { send(row, of: table, to: target, on: node) }
+            if heads.allSatisfy({ $0.put <= max(head.deleted, head.isUnlisted ? head.put : .never) }) {
+                send(row, of: table, to: target, on: node)
+            }
         }
     }
 

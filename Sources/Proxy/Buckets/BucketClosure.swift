@@ -80,6 +80,11 @@ struct BucketClosure {
 
     /// Also voids the interrupted deletion, which may have reached a minority of the replicas.
     private func undo(_ closure: Timestamp, of head: TableHead) async {
+        // A retirement that only a minority has must not take effect after later writes.
+        if head.storedItem(SnapshotCatalog.item) != nil {
+            guard let loop = loop as? ProxyLoop, (try? await BucketSnapshots(loop, table).amend { _, _ in }) != nil
+            else { return }
+        }
         var open = head
         open.merge(TableHead.Item(name: Self.item, value: [], timestamp: closure.next))
         let ticks = UInt64(Self.validity.nanoseconds / 1_000_000_000) * SwiftTimestamp.ticksPerSecond

@@ -45,7 +45,7 @@ extension ContainerFacts: WriteAdmission {
     /// A bucket's generation is the deletion after which it was created.
     private func sameBucket(_ state: TableState) -> TableHead? {
         guard state.isLive, let current = state.head, current.start == head.start, current.policy == head.policy,
-            TransferMark(of: current) == nil
+            TransferMark(of: current) == nil, !current.isRetired
         else { return nil }
         // With an earlier release, a bucket could outlive its deletion because of an object.
         let hasOutlived = head.put <= head.deleted && current.deleted == head.deleted

@@ -8,6 +8,8 @@ package enum BucketBase: Equatable, Sendable {
     case snapshot(Parent)
     /// The id of a source outside the store, such as MinIO's drives.
     case foreign(String)
+    /// No source is left, but whiteouts may be.
+    case filled
 
     /// The snapshot of which a bucket is a fork. Both buckets have the same storage policy.
     package struct Parent: Equatable, Sendable {
@@ -40,6 +42,7 @@ package enum BucketBase: Equatable, Sendable {
         case .foreign(let id):
             buffer.writeInteger(UInt8(2))
             buffer.writeShortBytes(id.utf8)
+        case .filled: buffer.writeInteger(UInt8(3))
         }
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
     }
@@ -54,6 +57,7 @@ package enum BucketBase: Equatable, Sendable {
                     generation: Timestamp(rawValue: try reader.integer()), number: try reader.integer(),
                     time: Timestamp(rawValue: try reader.integer()), depth: try reader.integer()))
         case 2: self = .foreign(String(decoding: try reader.shortBytes(), as: UTF8.self))
+        case 3: self = .filled
         default: throw .malformed("kind of base")
         }
         try reader.expectEnd()
@@ -61,6 +65,11 @@ package enum BucketBase: Equatable, Sendable {
 }
 
 extension TableHead {
+    static let ancestorsName = Array("s3-ancestors".utf8)
+
+    /// The buckets that a fork descends from, its parent first. It keeps their names after its fill.
+    var ancestors: [[UInt8]] { storedItem(Self.ancestorsName)?.split(separator: UInt8(ascii: "/")).map(Array.init) ?? [] }
+
     /// A base that cannot be decoded counts as a foreign one that nobody serves, so its bucket fails with 503.
     package var base: BucketBase? {
         storedItem(BucketBase.item).map { (try? BucketBase(stored: $0)) ?? .foreign("") }

@@ -7,6 +7,8 @@ package import StorageWire
 package struct SnapshotCatalog: Equatable, Sendable {
     /// The label of new records. 0 until the first snapshot.
     package var epoch: UInt64 = 0
+    /// No snapshot below this number can be added any more, whichever of the unfinished changes of the catalog wins.
+    private var settledEpoch: UInt64 = 0
     /// By rising number, with those that clients do not see.
     package var snapshots: [Snapshot] = []
     /// The bucket is deleted for clients, and stays until its forks are filled.
@@ -19,6 +21,7 @@ package struct SnapshotCatalog: Equatable, Sendable {
 
     package init(epoch: UInt64 = 0, snapshots: [Snapshot] = []) {
         self.epoch = epoch
+        settledEpoch = epoch
         self.snapshots = snapshots
     }
 
@@ -31,11 +34,28 @@ package struct SnapshotCatalog: Equatable, Sendable {
 
     /// Whether a snapshot sees a record that was written in the epoch `label` and replaced in the epoch `until`.
     package func sees(label: UInt64, until: UInt64) -> Bool {
-        isUnreadable || snapshots.contains { label <= $0.number && $0.number < until }
+        isUnreadable || max(label, settledEpoch) < min(until, epoch)
+            || snapshots.contains { label <= $0.number && $0.number < until }
     }
 
-    /// Forgets the hidden snapshots that no fork uses.
-    package mutating func dropUnused() { snapshots.removeAll { !$0.isVisible && $0.forks.isEmpty } }
+    /// Whether no record has to be kept.
+    package var seesNothing: Bool { !sees(label: 0, until: .max) }
+
+    /// Sees less once a majority has accepted `decided`: forgets the hidden snapshots that no fork uses there, and
+    /// the epochs that have ended without a snapshot.
+    ///
+    /// Writers may read a catalog that only a minority has, and that loses in the end. So no other change sees less.
+    mutating func settle(after decided: SnapshotCatalog) {
+        let unused = decided.snapshots.filter { !$0.isVisible && $0.forks.isEmpty }.map(\.number)
+        snapshots.removeAll { unused.contains($0.number) }
+        settledEpoch = max(settledEpoch, decided.epoch)
+    }
+
+    /// Whether `settle` would make it see less.
+    var isUnsettled: Bool {
+        snapshots.contains { !$0.isVisible && $0.forks.isEmpty }
+            || settledEpoch + UInt64(snapshots.count { $0.number >= settledEpoch }) < epoch
+    }
 
     /// Notes that a bucket no longer has any of these snapshots as its base.
     ///
@@ -44,7 +64,6 @@ package struct SnapshotCatalog: Equatable, Sendable {
         for index in snapshots.indices {
             snapshots[index].forks.removeAll { $0.container == container && $0.time <= time }
         }
-        dropUnused()
     }
 }
 
@@ -53,7 +72,7 @@ package struct SnapshotCatalog: Equatable, Sendable {
 extension SnapshotCatalog {
     package var header: ObjectHead.Header {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.version, epoch, UInt8(isRetired ? 1 : 0), UInt16(snapshots.count))
+        buffer.writeMultipleIntegers(Self.version, epoch, settledEpoch, UInt8(isRetired ? 1 : 0), UInt16(snapshots.count))
         for snapshot in snapshots { snapshot.encode(into: &buffer) }
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
     }
@@ -69,6 +88,7 @@ extension SnapshotCatalog {
         var reader = WireReader(ByteBuffer(bytes: stored))
         guard try reader.integer(UInt8.self) == Self.version else { throw .malformed("snapshot catalog version") }
         epoch = try reader.integer()
+        settledEpoch = try reader.integer()
         isRetired = try reader.flag()
         for _ in 0..<(try reader.integer(UInt16.self)) { snapshots.append(try Snapshot(from: &reader)) }
         try reader.expectEnd()
