@@ -27,6 +27,7 @@ package final class DeviceLog: Sendable {
     let space: SpaceGauge
     let unconfirmed: Unconfirmed
     let standing: Standing
+    package let fences: Fences
     package var reservationFile: ReservationFile { stream.reservationFile }
     /// For everything that may block.
     package let workers: DeviceWorkers
@@ -129,6 +130,7 @@ package final class DeviceLog: Sendable {
         self.watched = watched
         self.directory = directory
         self.standing = standing
+        fences = Fences(directory, logger)
         self.configuration = configuration
         self.logger = logger
         files = SegmentFiles(

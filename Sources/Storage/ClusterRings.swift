@@ -100,7 +100,7 @@ package struct ClusterRings: Sendable {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
             policies: policies.enumerated().filter { !$1.isRemoved }.map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
-            nodes: nodes, hasOtherProxies: hasOtherProxies, formats: formats)
+            nodes: nodes, hasOtherProxies: hasOtherProxies, formats: formats, version: version)
     }
 
     /// The container replica that the object replica on a device tells of its writes.

@@ -79,7 +79,7 @@ package final class NodeHandler: StorageHandler {
             objects.handle(request, call: call)
         case .replication(.digests), .replication(.versions), .replication(.fetch),
             .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
-            .replication(.walk), .replication(.journal):
+            .replication(.walk), .replication(.journal), .replication(.fence):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable,
             .replication(.tables), .replication(.compareTables),

@@ -26,10 +26,10 @@ extension ObjectServer {
     /// When the newest write of an object came that may have been acknowledged: what this device has does not tell. A majority with a device in it that knows
     /// nothing would take a write for the newest that is not.
     func newestElsewhere(
-        _ address: ObjectAddress, source: UInt16?, on eventLoop: any EventLoop,
+        _ address: ObjectAddress, source: UInt16?, stamp: ContainerEpoch?, on eventLoop: any EventLoop,
         then: @escaping (Result<Timestamp, StorageFailure>) -> Void
     ) {
-        askOthers(address, source: source, on: eventLoop) { result in
+        askOthers(address, source: source, stamp: stamp, on: eventLoop) { result in
             then(result.map { $0.holdings.compactMap(\.version?.timestamp).max() ?? .never })
         }
     }
@@ -58,8 +58,10 @@ extension ObjectServer {
     }
 
     /// Asks so many others what they have of an object that every acknowledged write is among the answers. Fails until the former holder has left.
+    ///
+    /// - Parameter stamp: it also fails if one of them has a higher fence.
     private func askOthers(
-        _ address: ObjectAddress, source: UInt16?, on eventLoop: any EventLoop,
+        _ address: ObjectAddress, source: UInt16?, stamp: ContainerEpoch? = nil, on eventLoop: any EventLoop,
         then: @escaping (Result<Others, StorageFailure>) -> Void
     ) {
         guard let desk = fetchers.withLock({ $0 }), let ring = desk.rings()[address.policy] else {
@@ -72,12 +74,15 @@ extension ObjectServer {
         let asked = (others + sources).map { other -> EventLoopFuture<Holding?> in
             guard let node = nodes.node(ofDevice: other) else { return eventLoop.makeSucceededFuture(nil) }
             let place = ObjectAddress(device: other, policy: address.policy, hash: address.hash)
-            let question = ReadObject(address: place, wanted: .version, isOwn: true)
-            return node.ask(.readObject(question), within: Self.timeout, on: eventLoop).map { reply in
-                Holding(reply, of: address.hash, on: other)
+            var question = ReadObject(address: place, wanted: .version, isOwn: true)
+            question.stamp = stamp
+            return node.ask(.readObject(question), within: Self.timeout, on: eventLoop).flatMapThrowing { reply in
+                if case .failed(let failure) = reply, failure.reason == .closed { throw failure }
+                return Holding(reply, of: address.hash, on: other)
             }
         }
         let heard = EventLoopFuture.whenAllSucceed(asked, on: eventLoop).and(handover)
+        heard.assumeIsolated().whenFailure { then(.failure(StorageFailure(ofJob: $0))) }
         heard.assumeIsolated().whenSuccess { answers, hasLeft in
             guard hasLeft else { return then(.failure(.notHandedOver)) }
             let answers = answers.compactMap { $0 }

@@ -15,7 +15,7 @@ extension ObjectServer {
         let write = Write.put(key, timestamp: time, metadata: put.head, body: .inline(put.body), condition: condition)
         submit(
             write, to: log, at: put.address, call: call, timestamp: put.timestamp, row: put.row,
-            source: .head(put.head, policy: put.address.policy), reserveAccess: put.reserveAccess)
+            source: .head(put.head, policy: put.address.policy), stamp: put.stamp, reserveAccess: put.reserveAccess)
     }
 
     func delete(_ delete: DeleteObject, call: ServerCall) {
@@ -33,7 +33,8 @@ extension ObjectServer {
             metadata: metadata ?? ByteBuffer())
         submit(
             write, to: log, at: delete.address, call: call, timestamp: delete.timestamp, row: delete.row,
-            source: .removed(name: delete.name, policy: delete.address.policy), isPatient: delete.isPatient)
+            source: .removed(name: delete.name, policy: delete.address.policy), stamp: delete.stamp,
+            isPatient: delete.isPatient)
     }
 
     func update(_ update: UpdateObject, call: ServerCall) {
@@ -47,7 +48,8 @@ extension ObjectServer {
         // On a full store, the owner may have to lift a legal hold in order to delete.
         submit(
             write, to: log, at: update.address, call: call, timestamp: update.timestamp, row: update.row,
-            source: .head(update.head, policy: update.address.policy), isPatient: isSeal, reserveAccess: .limited)
+            source: .head(update.head, policy: update.address.policy), stamp: update.stamp, isPatient: isSeal,
+            reserveAccess: .limited)
     }
 
     /// The device of a write. Who names a row counts on the device as a primary: it must be one, or a proxy with an older ring would acknowledge what those
@@ -64,7 +66,8 @@ extension ObjectServer {
     /// - Parameter source: is read first, so that a message whose head makes no sense changes nothing.
     private func submit(
         _ write: consuming Write, to log: DeviceLog, at address: ObjectAddress, call: ServerCall, timestamp: Timestamp,
-        row: RowTarget?, source: ContainerRow.Source, isPatient: Bool = false, reserveAccess: ReserveAccess = .none
+        row: RowTarget?, source: ContainerRow.Source, stamp: ContainerEpoch?, isPatient: Bool = false,
+        reserveAccess: ReserveAccess = .none
     ) {
         guard var row = ContainerRow.make(source, for: row, timestamp: timestamp) else {
             return call.reply(.failed(StorageFailure(.malformed, "the head can't be read")))
@@ -76,7 +79,7 @@ extension ObjectServer {
         let completion = ObjectWrite(server: self, log: log, call: call, timestamp: timestamp, row: row)
         completion.isPatient = isPatient
         completion.reserveAccess = reserveAccess
-        completion.submit(write, at: address)
+        completion.submit(write, at: address, stamp: stamp)
     }
 }
 
@@ -94,6 +97,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private var position: LogPosition?
     private var hasReplied = false
     private var address: ObjectAddress?
+    /// Set while the device's fences count the write.
+    private var stamp: ContainerEpoch?
     private var reservationWait = ReservationWait()
     /// It had been stored by somebody else, who read it elsewhere: a body that came with it belongs to no object.
     private(set) var wasReplaced = false
@@ -116,13 +121,17 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     }
 
     /// Writes to the device of `log`. One that is behind asks the others first: whoever writes is told of what is newer, and writes again above that.
-    func submit(_ write: consuming Write, at address: ObjectAddress) {
+    func submit(_ write: consuming Write, at address: ObjectAddress, stamp: ContainerEpoch?) {
         self.address = address
+        if let stamp, let fence = log.fences.beginWrite(to: stamp.container, in: stamp.epoch) {
+            return reply(.failed(.closed(fence: fence)))
+        }
+        self.stamp = stamp
         guard log.isUncertain, case .wanted = row,
             case .behind(let source) = log.standing(of: ObjectKey(policy: address.policy, hash: address.hash))
         else { return submit(write) }
         let write = write
-        server.newestElsewhere(address, source: source, on: call.eventLoop) { [self] result in
+        server.newestElsewhere(address, source: source, stamp: stamp, on: call.eventLoop) { [self] result in
             switch result {
             case .failure(let failure): reply(.failed(failure))
             case .success(let newest):
@@ -181,6 +190,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     }
 
     private func submitLater(_ write: Write) {
+        // The reservation's holder may be waiting for the snapshot, and that for this write.
+        if let refusal = log.refusal(of: stamp) { return reply(refusal) }
         guard !reservationWait.tryLater(on: call.eventLoop, { [self] in submit(write) }) else { return }
         reply(.failed(StorageFailure(.busy, "the object is reserved for a conditional write")))
     }
@@ -222,6 +233,12 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private func reply(_ reply: StorageReply) {
         guard !hasReplied else { return }
         hasReplied = true
+        if let stamp { log.fences.endWrite(to: stamp.container, in: stamp.epoch) }
+        if case .failed(let failure) = reply, failure.reason == .closed, let address {
+            // Otherwise its reservation would keep its repetition waiting.
+            let reservation = ReserveObject(address: address, timestamp: timestamp, isHeld: false)
+            GivenUpWrite.run(server, log, reservation, on: call.eventLoop)
+        }
         var reply = reply
         if case .stored = reply, hasLeft { reply = .failed(StorageFailure(.busy, "the partition is not this device's")) }
         if let onReply { onReply(reply) } else { call.reply(reply) }

@@ -285,6 +285,6 @@ final class Upload: @unchecked Sendable {
             if isAbandoned { discardIfIdle() } else { work() }
         }
         isCommitting = true
-        completion.submit(write, at: address)
+        completion.submit(write, at: address, stamp: commit.stamp)
     }
 }

@@ -79,12 +79,14 @@ package final class ObjectReplicator: @unchecked Sendable {
     private var shortSpaces: Set<UInt8> = []
     /// Copies of each device under way that were damaged when others were met.
     private var damaged: [UInt16: Set<PathHash>] = [:]
+    /// For each device, the others whose fences its pass has failed to learn. They cannot bring it into sync.
+    private var unheard: [UInt16: Set<UInt16>] = [:]
     /// Of each device, for each key space and other device.
     private var cursors: [UInt16: [JournalReader: ComparisonCursor]] = [:]
 
     /// - Parameters:
     ///   - fetchLoops: further event loops, over which the fetches of the devices are spread.
-    ///   - usesJournals: whether all nodes understand `JournalQuery`.
+    ///   - usesJournals: whether all nodes understand `JournalQuery` and `FenceRequest`.
     ///   - ringsVersion: never newer than what `rings` answers next.
     ///   - isEventual: whether a storage policy acknowledges writes that are on handoffs alone.
     ///   - fragments: needed if `rings` has key spaces of fragments.
@@ -135,7 +137,8 @@ package final class ObjectReplicator: @unchecked Sendable {
         eventLoop.execute { [self] in
             watchForDamage()
             server.fetchers.withLock {
-                $0 = FetchDesk(eventLoop: eventLoop, fetcher: fetcher, rings: rings) { [weak self] in
+                $0 = FetchDesk(eventLoop: eventLoop, fetcher: fetcher, rings: rings, ringsVersion: ringsVersion) {
+                    [weak self] in
                     self?.settledPasses() ?? []
                 }
             }
@@ -181,7 +184,8 @@ package final class ObjectReplicator: @unchecked Sendable {
         let version = ringsVersion()
         let rings = rings().sorted { $0.key < $1.key }
         let wasShort = !shortSpaces.isEmpty
-        return plan(device, log, rings).flatMap { [self] in run($0, device, log, version) }.map { [self] in
+        let steps = learnFences(device, log, rings.map(\.value)).flatMap { [self] in plan(device, log, rings) }
+        return steps.flatMap { [self] in run($0, device, log, version) }.map { [self] in
             guard server.devices[device] === log else { return }
             let isDone = !unfinished.contains(device)
             if !isDone { control.note(unfinished: "device \(device) could not be synchronized with all other replicas") }
@@ -190,6 +194,16 @@ package final class ObjectReplicator: @unchecked Sendable {
             guard isDone, !wasShort, shortSpaces.isEmpty, log.lostRecords.mayLackObjects else { return }
             log.workers.submit(inBackground: true) { log.lostRecords.noteObjectsCompared(on: log) }
         }
+    }
+
+    /// From all other devices after a start and while it is out of sync, and otherwise from one in each pass.
+    private func learnFences(_ device: UInt16, _ log: DeviceLog, _ rings: [Ring]) -> EventLoopFuture<Void> {
+        var others = Set(rings.flatMap(\.devices).compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } })
+            .subtracting([device]).sorted()
+        guard usesJournals(), !others.isEmpty, !log.isAvoided else { return eventLoop.makeSucceededVoidFuture() }
+        if unheard[device] != nil, !log.isUncertain { others = [others[(Int(current.passes) + Int(device)) % others.count]] }
+        return FenceExchange(server: server, log: log, eventLoop: eventLoop).learn(from: others)
+            .map { [self] in unheard[device] = $0 }
     }
 
     private func run(_ steps: [PassStep], _ device: UInt16, _ log: DeviceLog, _ version: UInt64) -> EventLoopFuture<Void> {
@@ -325,7 +339,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             ) { [self] versions in fetch(versions, policy, to: device, from: other) }
             return comparison.run(shared).assumeIsolated().map { [self] in
                 for partition in behind.isEmpty ? [] : shared where !comparison.unsettled.contains(partition) {
-                    guard let source = behind[partition] else { continue }
+                    guard let source = behind[partition], unheard[device]?.contains(other) != true else { continue }
                     if source == other {
                         // It has what the device would have, and takes no more.
                         agreed[partition, default: 0] += needed
@@ -459,6 +473,7 @@ struct FetchDesk: Sendable {
     let eventLoop: any EventLoop
     let fetcher: ObjectFetcher
     let rings: @Sendable () -> [UInt8: Ring]
+    let ringsVersion: @Sendable () -> UInt64
     let settledPasses: @Sendable () -> [SettledPass]
 }
 

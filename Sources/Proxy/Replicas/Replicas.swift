@@ -86,7 +86,8 @@ package struct Replicas {
                     let address = ObjectAddress(device: device, policy: target.policy, hash: target.hash)
                     return .deleteObject(
                         DeleteObject(
-                            address: address, timestamp: timestamp, row: target.row(index), name: target.object))
+                            address: address, timestamp: timestamp, row: target.row(index), name: target.object,
+                            stamp: target.stamp))
                 },
                 completion: then)
         }
@@ -125,11 +126,12 @@ package struct Replicas {
                     let address = ObjectAddress(device: device, policy: target.policy, hash: target.hash)
                     return .updateObject(
                         UpdateObject(
-                            address: address, timestamp: timestamp, base: base, row: target.row(index), head: encoded))
+                            address: address, timestamp: timestamp, base: base, row: target.row(index), head: encoded,
+                            stamp: target.stamp))
                 },
                 completion: then)
         }
-        if case .unavailable = result, hasOtherBody { return .bodyChanged }
+        if case .unavailable(let failure) = result, failure.reason != .closed, hasOtherBody { return .bodyChanged }
         return try result.timestamp().map { .stored($0) } ?? .superseded
     }
 

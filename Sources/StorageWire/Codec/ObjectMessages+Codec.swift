@@ -5,10 +5,13 @@ import Ring
 // copied; and is read from the payload of a frame, of which its body is a slice.
 
 extension PutObject {
+    private static let stampBit: UInt8 = 8
+
     func encode(into buffer: inout ByteBuffer) -> ByteBuffer {
         buffer.write(address)
         buffer.write(timestamp)
-        buffer.writeInteger(reserveAccess.rawValue << 4 | condition.rawValue)
+        buffer.writeInteger(reserveAccess.rawValue << 4 | (stamp == nil ? 0 : Self.stampBit) | condition.rawValue)
+        buffer.write(stamp: stamp)
         buffer.write(row)
         buffer.writeSlice(head)
         return body
@@ -18,9 +21,10 @@ extension PutObject {
         address = try reader.objectAddress()
         timestamp = try reader.timestamp()
         let both = try reader.integer(UInt8.self)
-        guard let condition = PutCondition(rawValue: both & 15) else { throw .malformed("put condition \(both)") }
+        guard let condition = PutCondition(rawValue: both & 7) else { throw .malformed("put condition \(both)") }
         self.condition = condition
         reserveAccess = try ReserveAccess(number: both >> 4)
+        if both & Self.stampBit != 0 { stamp = try reader.containerEpoch() }
         row = try reader.rowTarget()
         head = try reader.slice()
         body = reader.rest()
@@ -74,6 +78,7 @@ extension CommitUpload {
         buffer.writeInteger(condition.rawValue)
         buffer.write(row)
         buffer.writeSlice(head)
+        buffer.write(stamp: stamp)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -81,6 +86,7 @@ extension CommitUpload {
         condition = try reader.putCondition()
         row = try reader.rowTarget()
         head = try reader.slice()
+        stamp = try reader.trailingStamp()
     }
 }
 
@@ -89,6 +95,7 @@ extension ReadObject {
         buffer.write(address)
         buffer.writeInteger(wanted.rawValue)
         buffer.writeInteger(UInt8(isOwn ? 1 : 0) | (isRepair ? 2 : 0))
+        buffer.write(stamp: stamp)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -99,6 +106,7 @@ extension ReadObject {
         let flags = try reader.integer(UInt8.self)
         guard flags < 4 else { throw .malformed("flags \(flags) of a read") }
         (isOwn, isRepair) = (flags & 1 != 0, flags & 2 != 0)
+        stamp = try reader.trailingStamp()
     }
 }
 
@@ -165,7 +173,8 @@ extension DeleteObject {
         buffer.write(timestamp)
         buffer.write(row)
         buffer.writeShortBytes(name)
-        if isPatient { buffer.write(true) }
+        if isPatient || stamp != nil { buffer.write(isPatient) }
+        buffer.write(stamp: stamp)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -174,6 +183,7 @@ extension DeleteObject {
         row = try reader.rowTarget()
         name = try reader.shortBytes()
         isPatient = reader.remaining > 0 ? try reader.flag() : false
+        stamp = try reader.trailingStamp()
     }
 }
 
@@ -182,7 +192,8 @@ extension ReserveObject {
         buffer.write(address)
         buffer.write(timestamp)
         buffer.write(isHeld)
-        if persists { buffer.write(true) }
+        if persists || stamp != nil { buffer.write(persists) }
+        buffer.write(stamp: stamp)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -190,6 +201,7 @@ extension ReserveObject {
         timestamp = try reader.timestamp()
         isHeld = try reader.flag()
         persists = reader.remaining > 0 ? try reader.flag() : false
+        stamp = try reader.trailingStamp()
     }
 }
 
@@ -200,6 +212,7 @@ extension UpdateObject {
         buffer.write(base)
         buffer.write(row)
         buffer.writeSlice(head)
+        buffer.write(stamp: stamp)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -208,6 +221,7 @@ extension UpdateObject {
         base = try reader.timestamp()
         row = try reader.rowTarget()
         head = try reader.slice()
+        stamp = try reader.trailingStamp()
     }
 }
 

@@ -22,6 +22,7 @@ extension ReplicationRequest {
         case shard = 17
         case journal = 70
         case compareTables = 75
+        case fence = 80
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -57,6 +58,9 @@ extension ReplicationRequest {
             buffer.writeMultipleIntegers(Kind.journal.rawValue, query.device, query.policy, query.partPower)
             buffer.write(query.partitions)
             query.step.encode(into: &buffer)
+        case .fence(let request):
+            buffer.writeInteger(Kind.fence.rawValue)
+            request.encode(into: &buffer)
         case .passes: buffer.writeInteger(Kind.passes.rawValue)
         case .reclaim(let reclaim):
             buffer.writeMultipleIntegers(Kind.reclaim.rawValue, reclaim.device, reclaim.policy)
@@ -144,6 +148,7 @@ extension ReplicationRequest {
                 JournalQuery(
                     device: try reader.integer(), policy: try reader.integer(), partPower: try reader.partPower(),
                     partitions: try reader.partitions(), step: try JournalQuery.Step(from: &reader)))
+        case .fence: self = .fence(try FenceRequest(from: &reader))
         case .passes: self = .passes
         case .reclaim:
             var reclaim = ReclaimTombstones(
@@ -194,6 +199,7 @@ extension ReplicationReply {
         case opened = 70
         case changedKeys = 71
         case comparedTables = 75
+        case fences = 80
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -209,6 +215,11 @@ extension ReplicationReply {
             buffer.writeInteger(Kind.changedKeys.rawValue)
             buffer.write(cells)
             buffer.write(hashes)
+        case .fences(let fences, let isInSync):
+            buffer.writeInteger(Kind.fences.rawValue)
+            buffer.write(isInSync)
+            buffer.writeInteger(UInt32(fences.count))
+            for fence in fences { buffer.write(stamp: fence) }
         case .versions(let page):
             buffer.writeInteger(Kind.versions.rawValue)
             buffer.write(page.isWhole)
@@ -270,6 +281,13 @@ extension ReplicationReply {
             self = .changedKeys(
                 cells: try reader.partitions(atMost: JournalQuery.maxCells),
                 try reader.hashes(atMost: JournalQuery.maxChangedKeys))
+        case .fences:
+            let isInSync = try reader.flag()
+            var fences: [ContainerEpoch] = []
+            for _ in 0..<(try reader.elements(atMost: FenceRequest.pageSize, size: ContainerEpoch.encodedSize)) {
+                fences.append(try reader.containerEpoch())
+            }
+            self = .fences(fences, isInSync: isInSync)
         case .versions: self = .versions(try reader.versionPage())
         case .walked:
             let next = try reader.integer(UInt64.self)

@@ -45,8 +45,12 @@ package struct ReserveObject: Sendable {
     package var isHeld: Bool
     /// Asks to make a reservation that is already held durable, instead of making one.
     package var persists: Bool
+    package var stamp: ContainerEpoch?
 
-    package init(address: ObjectAddress, timestamp: Timestamp, isHeld: Bool, persists: Bool = false) {
+    package init(
+        address: ObjectAddress, timestamp: Timestamp, isHeld: Bool, persists: Bool = false, stamp: ContainerEpoch? = nil
+    ) {
+        self.stamp = stamp
         self.address = address
         self.timestamp = timestamp
         self.isHeld = isHeld
@@ -65,11 +69,14 @@ package struct PutObject: Sendable {
     package var head: ByteBuffer
     package var body: ByteBuffer
     package var reserveAccess: ReserveAccess
+    /// The epoch that the writer knows of. A device with a higher fence refuses the write; one without a stamp passes.
+    package var stamp: ContainerEpoch?
 
     package init(
         address: ObjectAddress, timestamp: Timestamp, condition: PutCondition, row: RowTarget?, head: ByteBuffer,
-        body: ByteBuffer, reserveAccess: ReserveAccess = .none
+        body: ByteBuffer, reserveAccess: ReserveAccess = .none, stamp: ContainerEpoch? = nil
     ) {
+        self.stamp = stamp
         self.reserveAccess = reserveAccess
         self.address = address
         self.timestamp = timestamp
@@ -105,14 +112,18 @@ package struct UploadChunk: Sendable {
     }
 }
 
-/// Makes a streamed body an object. May be sent again with a higher timestamp when the answer is `superseded`.
+/// Makes a streamed body an object. May be sent again with a higher timestamp when the answer is `superseded` or `closed`.
 package struct CommitUpload: Sendable {
     package var timestamp: Timestamp
     package var condition: PutCondition
     package var row: RowTarget?
     package var head: ByteBuffer
+    package var stamp: ContainerEpoch?
 
-    package init(timestamp: Timestamp, condition: PutCondition, row: RowTarget?, head: ByteBuffer) {
+    package init(
+        timestamp: Timestamp, condition: PutCondition, row: RowTarget?, head: ByteBuffer, stamp: ContainerEpoch? = nil
+    ) {
+        self.stamp = stamp
         self.timestamp = timestamp
         self.condition = condition
         self.row = row
@@ -135,6 +146,8 @@ package struct ReadObject: Sendable {
     package var isOwn: Bool
     /// Whether the disk reads it, and its body, in the time that it has for repairs.
     package var isRepair: Bool
+    /// That of a write, for which an out-of-sync device asks. It may not know the fences yet.
+    package var stamp: ContainerEpoch?
 
     package init(address: ObjectAddress, wanted: Wanted, isOwn: Bool = false, isRepair: Bool = false) {
         self.isRepair = isRepair
@@ -203,10 +216,13 @@ package struct DeleteObject: Sendable {
     package var name: [UInt8]
     /// Whether no client waits for it.
     package var isPatient: Bool
+    package var stamp: ContainerEpoch?
 
     package init(
-        address: ObjectAddress, timestamp: Timestamp, row: RowTarget?, name: [UInt8], isPatient: Bool = false
+        address: ObjectAddress, timestamp: Timestamp, row: RowTarget?, name: [UInt8], isPatient: Bool = false,
+        stamp: ContainerEpoch? = nil
     ) {
+        self.stamp = stamp
         self.address = address
         self.timestamp = timestamp
         self.row = row
@@ -222,8 +238,13 @@ package struct UpdateObject: Sendable {
     package var base: Timestamp
     package var row: RowTarget?
     package var head: ByteBuffer
+    package var stamp: ContainerEpoch?
 
-    package init(address: ObjectAddress, timestamp: Timestamp, base: Timestamp, row: RowTarget?, head: ByteBuffer) {
+    package init(
+        address: ObjectAddress, timestamp: Timestamp, base: Timestamp, row: RowTarget?, head: ByteBuffer,
+        stamp: ContainerEpoch? = nil
+    ) {
+        self.stamp = stamp
         self.address = address
         self.timestamp = timestamp
         self.base = base

@@ -27,6 +27,7 @@ package enum ReplicationRequest: Equatable, Sendable {
     case walk(WalkQuery)
     case journal(JournalQuery)
     case shard(ShardRequest)
+    case fence(FenceRequest)
 }
 
 /// The answers.
@@ -49,6 +50,8 @@ package enum ReplicationReply: Equatable, Sendable {
     case opened(JournalDigests)
     /// The cells in which two sketches differ, and the keys that the device has changed in them.
     case changedKeys(cells: [UInt32], [PathHash])
+    /// `isInSync`: whether the device has caught up in all its partitions.
+    case fences([ContainerEpoch], isInSync: Bool)
 }
 
 /// Asks for the objects of some partitions in the order in which a device has them on its disk.

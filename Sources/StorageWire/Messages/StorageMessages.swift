@@ -133,6 +133,8 @@ package struct StorageFailure: Error, Equatable, Sendable {
         case closing = 9
         /// The node knows no such message: it runs an older program.
         case unsupported = 10
+        /// A snapshot has closed the epoch of the write's stamp; see `fence`.
+        case closed = 11
         /// What was asked cannot be done as the cluster is; the detail says why, for who asked.
         case refused = 32
     }

@@ -334,7 +334,7 @@ private final class BothServers: StorageHandler {
             .readRange, .linkObject,
             .reserveObject, .verifyObject, .replication(.digests), .replication(.versions), .replication(.fetch),
             .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
-            .replication(.walk), .replication(.journal):
+            .replication(.walk), .replication(.journal), .replication(.fence):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,

@@ -1,7 +1,7 @@
 package import StorageWire
 
 /// What reads and writes of records must know of a bucket that has snapshots or a base. All its targets share one.
-package final class BucketHistory: Sendable {
+package final class BucketHistory: ContainerHistory {
     package let catalog: SnapshotCatalog
     package let base: BucketBase?
     /// The snapshot that is read instead of the live bucket. Nothing may be written then.
@@ -21,4 +21,10 @@ package final class BucketHistory: Sendable {
     }
 
     package var epoch: UInt64 { catalog.epoch }
+}
+
+extension ObjectTarget {
+    package var history: BucketHistory? { containerHistory.flatMap { $0 as? BucketHistory } }
+
+    package consuming func with(history: BucketHistory?) -> ObjectTarget { with(containerHistory: history) }
 }

@@ -44,6 +44,7 @@ package final class UploadStream {
         var unanswered = 0
         /// Commits that have had no answer; only the last one's counts.
         var commits = 0
+        var isCommitAwaited = false
         var distance = NodeDistance.sameSite
     }
 
@@ -205,7 +206,13 @@ package final class UploadStream {
             return
         }
         replicas[index].commits += 1
+        replicas[index].isCommitAwaited = true
         fanOut?.follow(.commitUpload(message), index: index, timeout: loop.limits.commitTimeout)
+    }
+
+    /// Replies to the commits so far are not reported. The body can be committed again.
+    func ignoreCommits() {
+        for index in replicas.indices { replicas[index].isCommitAwaited = false }
     }
 
     /// Nothing is heard any more; replicas that are still at their commit are left to finish it.
@@ -287,9 +294,9 @@ package final class UploadStream {
             return updatePause()
         }
         guard replicas[index].commits > 0 else { return }
-        if case .failed(let failure) = reply { return fail(index, failure) }
+        if case .failed(let failure) = reply, failure.reason != .closed { return fail(index, failure) }
         replicas[index].commits -= 1
-        if replicas[index].commits == 0 { onCommitReply?(reply, index) }
+        if replicas[index].commits == 0, replicas[index].isCommitAwaited { onCommitReply?(reply, index) }
     }
 
     /// Whether every device has replied to the opening, except perhaps a far minority.
@@ -306,7 +313,7 @@ package final class UploadStream {
         fanOut?.end(index: index)
         if replicas[index].commits > 0 {
             replicas[index].commits = 0
-            onCommitReply?(.failed(failure), index)
+            if replicas[index].isCommitAwaited { onCommitReply?(.failed(failure), index) }
         } else if replicas.count(where: { !$0.failed }) < destination.quorum, !isCommitting {
             onFailure?(failure)
         } else {

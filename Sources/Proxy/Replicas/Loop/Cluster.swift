@@ -21,12 +21,15 @@ package final class Cluster: Sendable {
     package let hasOtherProxies: Bool
     /// The formats that may be written.
     package let formats: FormatLevel
+    /// Of the cluster map; 0 for ring files.
+    let version: UInt64
 
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
         fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true,
-        formats: FormatLevel
+        formats: FormatLevel, version: UInt64 = 0
     ) {
+        self.version = version
         self.hasher = hasher
         self.accounts = accounts
         self.containers = containers

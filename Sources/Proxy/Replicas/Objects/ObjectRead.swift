@@ -78,7 +78,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     private static func quorum(_ target: ObjectTarget, devices: Int, asksAll: Bool) -> ReadQuorum {
         ReadQuorum(
-            replicas: devices, asksAll: asksAll, eventualPrimaries: target.isEventual ? target.primaries.count : nil)
+            replicas: devices, asksAll: asksAll, eventualPrimaries: target.isEventual ? target.primaries.count : nil,
+            ignoresMinority: target.containerHistory != nil && !asksAll)
     }
 
     package func start() {

@@ -164,7 +164,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         let persists = isHeld && persisting != nil
         for index in target.primaries.indices where asked?.contains(index) ?? true {
             let message = ReserveObject(
-                address: target.address(index), timestamp: timestamp, isHeld: isHeld, persists: persists)
+                address: target.address(index), timestamp: timestamp, isHeld: isHeld, persists: persists,
+                stamp: isHeld && !persists ? target.stamp : nil)
             fanOut.ask(
                 .reserveObject(message), device: target.primaries[index], index: index,
                 timeout: loop.limits.readTimeout)
@@ -182,6 +183,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         case .superseded(let newer), .conditionFailed(let newer):
             floor = max(floor, newer)
             isContested = true
+        case .failed(let failure) where failure.reason == .closed: return finish(.unavailable(failure))
         case .failed(let failure):
             lastFailure = failure
             if failure.reason != .busy { lasting += 1 }

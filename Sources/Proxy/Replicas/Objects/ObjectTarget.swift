@@ -1,3 +1,4 @@
+import Daemon
 import ErasureCoding
 import NIOCore
 package import Ring
@@ -9,6 +10,11 @@ package protocol WriteAdmission: AnyObject, Sendable {
     func needsCheck(on loop: ReplicaLoop) -> Bool
     func checkBeforeWrite(to object: [UInt8], on loop: ReplicaLoop) async throws(OperationError)
     func checkAfterWrite(to target: ObjectTarget, at time: Timestamp, on loop: ReplicaLoop) async throws(OperationError)
+}
+
+/// What is known of a container's snapshots and its base. Only the epoch means something to the replicas.
+package protocol ContainerHistory: AnyObject, Sendable {
+    var epoch: UInt64 { get }
 }
 
 /// A stored name, and the devices that hold its record and its row.
@@ -39,6 +45,9 @@ package struct ObjectTarget: Sendable {
     package private(set) var reserveAccess = ReserveAccess.none
     private(set) var admission: (any WriteAdmission)?
     private(set) var guards = Guards()
+    /// `nil` for a plain container, and for a writer that has not read the container's head.
+    private(set) var containerHistory: (any ContainerHistory)?
+    private var isStamped = true
     /// The version of the container's shards, as far as it is known.
     private let layoutVersion: UInt64
     /// The table that gets its row. Any of the container's will do, because one that has been replaced forwards it.
@@ -84,6 +93,7 @@ package struct ObjectTarget: Sendable {
         isEventual = cluster.isEventual(policy)
         reserveAccess = other.reserveAccess
         admission = other.admission
+        containerHistory = other.containerHistory
     }
 
     /// A link to a shared body, in the same storage policy. It has no name and no row.
@@ -105,6 +115,23 @@ package struct ObjectTarget: Sendable {
     consuming func guarded(by guards: Guards) -> ObjectTarget {
         self.guards = guards
         return self
+    }
+
+    consuming func with(containerHistory: (any ContainerHistory)?) -> ObjectTarget {
+        self.containerHistory = containerHistory
+        return self
+    }
+
+    /// The same record for writes that pass every fence, because no snapshot can be changed by them.
+    package consuming func unstamped() -> ObjectTarget {
+        isStamped = false
+        return self
+    }
+
+    /// What its writes tell the devices.
+    var stamp: ContainerEpoch? {
+        guard isStamped, cluster.formats >= .release1Point1 else { return nil }
+        return ContainerEpoch(container: containerHash, epoch: containerHistory?.epoch ?? 0)
     }
 
     /// The admission, if it has to be checked at this moment.
@@ -169,7 +196,8 @@ extension ObjectTarget {
         return PutRow(
             table: TableAddress(device: target.device, kind: .container, hash: target.container),
             row: TableRow(
-                name: object, timestamp: timestamp, deleted: head == nil, policy: policy, bytes: head?.size ?? 0,
+                name: object, timestamp: timestamp, deleted: head == nil, policy: policy,
+                bytes: TableRow.bytes(ofObject: object, size: head?.size ?? 0),
                 count: head == nil ? 0 : TableRow.count(ofObject: object), value: value),
             reserveAccess: reserveAccess)
     }

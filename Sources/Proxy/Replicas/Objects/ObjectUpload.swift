@@ -207,7 +207,11 @@ extension ObjectUpload {
         try failure.check()
     }
 
-    /// Makes the finished body a record: durable on a majority, and listed on a majority.
+    /// For the next commit.
+    func restamp(_ history: (any ContainerHistory)?) { target = target.with(containerHistory: history) }
+
+    /// Makes the finished body a record: durable on a majority, and listed on a majority. After the failure `closed`
+    /// it can be called again.
     ///
     /// - Parameter timestamp: without it or a reservation, the record is written above everything that is there.
     /// - Returns: `nil` if something newer than that timestamp or that reservation stands against it.
@@ -217,6 +221,7 @@ extension ObjectUpload {
         if hasUncommittedFragments { try await commitFragments() }
         try failure.check()
         reservation?.machine.isWritten = true
+        result = nil
         startWrite(head, at: timestamp, under: reservation?.held)
         while result == nil, failure == nil { await withUnsafeContinuation { continuation = $0 } }
         reservation?.release()
@@ -270,8 +275,14 @@ extension ObjectUpload {
         }
         guard let stream else { return }
         let row = stream.handedOff.contains(index) ? nil : target.row(index)
-        stream.commit(
-            CommitUpload(timestamp: time, condition: condition, row: row, head: record.encodedHead), index: index)
+        let commit = CommitUpload(
+            timestamp: time, condition: condition, row: row, head: record.encodedHead, stamp: stamp(for: place))
+        stream.commit(commit, index: index)
+    }
+
+    /// A handoff gets a write that counts already, and so belongs to any snapshot that has closed its epoch since.
+    private func stamp(for place: Int) -> ContainerEpoch? {
+        place < target.primaries.count || target.isEventual ? target.stamp : nil
     }
 
     /// A primary that the reservation did not need gets the record only once the write counts, as a handoff does.
@@ -294,7 +305,8 @@ extension ObjectUpload {
         }
         let put = PutObject(
             address: ObjectAddress(device: device, policy: target.policy, hash: target.hash), timestamp: time,
-            condition: condition, row: row, head: record.encodedHead, body: body, reserveAccess: target.reserveAccess)
+            condition: condition, row: row, head: record.encodedHead, body: body, reserveAccess: target.reserveAccess,
+            stamp: stamp(for: place))
         ask(.putObject(put), device: device, place: place)
     }
 
@@ -330,7 +342,13 @@ extension ObjectUpload {
             links?.confirm(recordedAt: time)
         }
         self.result = result
-        release()
+        if case .unavailable(let failure) = result, failure.reason == .closed {
+            write = nil
+            fanOut.take()?.detach()
+            stream?.ignoreCommits()
+        } else {
+            release()
+        }
         wake()
     }
 }

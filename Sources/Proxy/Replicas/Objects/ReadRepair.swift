@@ -63,6 +63,9 @@ struct ReadRepair {
             }
             // It has given up a later write. When it is to fetch what counts, it has that written again.
             if completion != nil, case .conditionFailed = reply { return ask(fetch(to: index)) }
+            if completion != nil, case .failed(let failure) = reply, failure.reason == .closed {
+                return ask(fetch(to: index))
+            }
             unanswered -= 1
             switch outcome(of: reply) {
             case .done: needed -= 1
@@ -83,17 +86,22 @@ struct ReadRepair {
     }
 
     private func request(_ index: Int, isAwaited: Bool) -> StorageRequest? {
+        // What is not on a majority may be a failed write. A device that fetches it checks that against its fence.
+        if isAwaited, target.containerHistory != nil { return fetch(to: index) }
+        let stamp = isAwaited ? target.stamp : nil
         switch newest {
         case .tombstone(let timestamp, _):
             return .deleteObject(
                 DeleteObject(
-                    address: target.address(index), timestamp: timestamp, row: target.row(index), name: target.object))
+                    address: target.address(index), timestamp: timestamp, row: target.row(index), name: target.object,
+                    stamp: stamp))
         case .object(let object, _):
             if let body = object.body, object.timestamp == object.dataTimestamp {
                 return .putObject(
                     PutObject(
                         address: target.address(index), timestamp: object.timestamp, condition: .none,
-                        row: target.row(index), head: object.head, body: body, reserveAccess: target.reserveAccess))
+                        row: target.row(index), head: object.head, body: body, reserveAccess: target.reserveAccess,
+                        stamp: stamp))
             }
             return isAwaited ? fetch(to: index) : nil
         }

@@ -47,7 +47,8 @@ package final class ReplicatedRequest {
             },
             sendToHandoff: { index, number, timestamp in
                 guard let device = handoff(number) else { return false }
-                let message = make(index, device, timestamp)
+                var message = make(index, device, timestamp)
+                if !shape.isEventual { message = message.withoutStamp }
                 // A primary that was left out of a reservation is its own handoff, and nobody else writes its row.
                 fanOut.ask(
                     device == devices[index] ? message : message.withoutRow, device: device,
@@ -95,6 +96,19 @@ struct WritePlaces {
 }
 
 extension StorageRequest {
+    /// The same for a write that counts already, and so belongs to any snapshot that has closed its epoch since.
+    fileprivate var withoutStamp: StorageRequest {
+        switch self {
+        case .deleteObject(var delete):
+            delete.stamp = nil
+            return .deleteObject(delete)
+        case .updateObject(var update):
+            update.stamp = nil
+            return .updateObject(update)
+        default: return self
+        }
+    }
+
     /// The same for a handoff, which leaves the listing alone.
     var withoutRow: StorageRequest {
         switch self {

@@ -64,6 +64,8 @@ package final class ReplicatedWrite {
     private var lastFailure = StorageFailure(.unreachable)
     private var fullReplicas = 0
     private var wasOneBusy = false
+    /// The fence of each replica that has refused this round because of it.
+    private var fences: [Int: UInt64] = [:]
     /// Those of `shape.far` that have not replied to their reservation.
     private var undecided: [Int] = []
 
@@ -131,6 +133,11 @@ package final class ReplicatedWrite {
         case .stored(let row): return .stored(row: row)
         case .tableStored: return .stored(row: true)
         case .superseded(let newest): return .superseded(newest)
+        case .failed(let failure) where failure.reason == .closed:
+            fences[index] = failure.fence
+            guard fences.count * 2 > shape.replicas else { return .refused }
+            finish(.unavailable(self.failure))
+            return nil
         case .failed(let failure):
             lastFailure = failure
             if failure.reason == .full { fullReplicas += 1 }
@@ -186,6 +193,11 @@ package final class ReplicatedWrite {
 
     /// A minority of full devices is no reason to tell a client that the store is full, if trying again may succeed.
     private var failure: StorageFailure {
+        if let fence = fences.values.max() {
+            // Unless a majority has refused a conditional write, its repetition could find it and fail the condition.
+            guard shape.reserved != nil, fences.count * 2 <= shape.replicas else { return .closed(fence: fence) }
+            return StorageFailure(.busy, "a snapshot was taken during the write")
+        }
         let hasRoom = (shape.replicas - fullReplicas) * 2 > shape.replicas
         guard lastFailure.reason == .full, hasRoom, wasOneBusy || shape.omitsLiveReplica else { return lastFailure }
         return StorageFailure(.busy, "one replica is full, and another was slow")
@@ -239,6 +251,7 @@ package final class ReplicatedWrite {
     private func restart(above newest: Timestamp) {
         awaitingHandoff = []
         handoffs = 0
+        fences = [:]
         handedOff = shape.handedOff
         timestamp = loop.timestamps.next(after: newest)
         quorum = WriteQuorum(shape, writesRows: sendRow != nil)

@@ -62,6 +62,9 @@ package struct ReadQuorum: Sendable {
     /// A majority need not wait for those that are silent.
     private var isLate = false
     private var hasDamage = false
+    /// Whether a version that a majority lacks is passed over, as if its replicas had not responded. Spreading it could
+    /// change a snapshot.
+    private let ignoresMinority: Bool
     /// Where consistency is eventual: how many of the replicas are primaries. The others are handoffs.
     private let primaries: Int?
     /// What a replica that was asked again, for everything, had before.
@@ -70,7 +73,8 @@ package struct ReadQuorum: Sendable {
     /// - Parameters:
     ///   - replicas: those that may be asked, in this order.
     ///   - eventualPrimaries: where consistency is eventual, how many of them are primaries.
-    package init(replicas: Int, asksAll: Bool = false, eventualPrimaries: Int? = nil) {
+    package init(replicas: Int, asksAll: Bool = false, eventualPrimaries: Int? = nil, ignoresMinority: Bool = false) {
+        self.ignoresMinority = ignoresMinority
         self.replicas = Array(repeating: .unasked, count: replicas)
         majority = Quorum(replicas: eventualPrimaries ?? replicas).majority
         self.asksAll = asksAll
@@ -165,7 +169,11 @@ package struct ReadQuorum: Sendable {
         }
         // A write that a minority holds may have been refused to its client: before anybody is shown it, the others are asked.
         if lacking(newest) > 0 {
-            if asked > 0, !isLate { return .wait }
+            if ignoresMinority, staleReplicas(than: newest).count >= majority {
+                while let index = holder(of: newest) { replicas[index] = .failed }
+                return decide()
+            }
+            if asked > 0, !isLate || ignoresMinority { return .wait }
             if let next = askNext() { return next }
         }
         if case .live = newest { return answer(newest) }
