@@ -13,6 +13,7 @@ package final class ObjectServer: StorageHandler {
     let nodes: any NodeDirectory
     let sinks: EventLoopSinks
     let rowsBeside: RowsBeside?
+    let fenceHooks: FenceHooks?
     let shares: FairShares
     let logger: Logger
     /// Set while a replicator runs.
@@ -39,12 +40,13 @@ package final class ObjectServer: StorageHandler {
     ///   - rowsBeside: of the container server with the same devices, if it is in this process.
     package init(
         devices: [UInt16: DeviceLog], nodes: any NodeDirectory, sinks: EventLoopSinks,
-        rowsBeside: RowsBeside? = nil, shares: FairShares? = nil, logger: Logger
+        rowsBeside: RowsBeside? = nil, fenceHooks: FenceHooks? = nil, shares: FairShares? = nil, logger: Logger
     ) {
         open = ReadMostly(devices)
         self.nodes = nodes
         self.sinks = sinks
         self.rowsBeside = rowsBeside
+        self.fenceHooks = fenceHooks
         self.shares = shares ?? FairShares(clock: .system)
         self.logger = logger
     }

@@ -25,7 +25,7 @@ final class ReplicaCluster: Sendable {
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
         isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60),
         queuedWrites: Int? = nil, journalEntries: Int? = nil, usesJournals: Bool = true,
-        fetchLoops: [any EventLoop] = [], beforeStart: ((DeviceLog) -> Void)? = nil
+        fetchLoops: [any EventLoop] = [], fenceHooks: FenceHooks? = nil, beforeStart: ((DeviceLog) -> Void)? = nil
     ) throws {
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
         nodes.ring.withLock { $0 = ring }
@@ -49,7 +49,7 @@ final class ReplicaCluster: Sendable {
             }
             try log.placed()
             let server = ObjectServer(
-                devices: [device: log], nodes: nodes, sinks: EventLoopSinks(), logger: Self.logger)
+                devices: [device: log], nodes: nodes, sinks: EventLoopSinks(), fenceHooks: fenceHooks, logger: Self.logger)
             let node = LocalNode(handler: CountingServer(server, nodes))
             nodes.all.withLock { $0[device] = node }
             logs[device] = log

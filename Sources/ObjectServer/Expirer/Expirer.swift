@@ -173,12 +173,19 @@ package final class Expirer: @unchecked Sendable {
             return eventLoop.makeSucceededVoidFuture()
         }
         let timestamp = Timestamp(rawValue: expired.timestamp.rawValue + 1)
+        if log.fences.fence(of: container) > 0, let hooks = server.fenceHooks {
+            return hooks.expire(expired.head, key.policy, timestamp).hop(to: eventLoop).map { [self] failure in
+                if let failure { return control.note(error: "\(key.hash.hex): \(failure.reason) \(failure.detail)") }
+                _ = control.step(1)
+                ExpiryIndex.forget(expired.entry, in: log, server, on: eventLoop)
+            }
+        }
         let replicas = places.replicas(key.hash, key.policy, container)
         let replies = replicas.map { replica in
             let message = DeleteObject(
                 address: ObjectAddress(device: replica.device, policy: key.policy, hash: key.hash),
                 timestamp: timestamp, row: RowTarget(device: replica.container, container: container),
-                name: expired.head.object, isPatient: true)
+                name: expired.head.object, isPatient: true, stamp: server.fenceHooks?.stamp(for: container))
             guard let node = server.nodes.node(ofDevice: replica.device) else {
                 return eventLoop.makeSucceededFuture(StorageReply.failed(StorageFailure(.unreachable)))
             }

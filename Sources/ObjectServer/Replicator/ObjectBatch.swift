@@ -93,8 +93,20 @@ final class ObjectBatch: @unchecked Sendable {
             case .object(let object): store(object, at: index)
             }
         }
-        fetcher.store(deletions.map(\.deletion), on: device, log, isPatient: true) { [self, deletions] in
-            written(deletions[$0].index, $1, object: nil)
+        store(deletions)
+    }
+
+    private func store(_ deletions: [(index: Int, deletion: ObjectFetcher.Deletion)]) {
+        var (passed, waiting) = (Array(deletions.prefix(0)), deletions.count)
+        for entry in deletions {
+            fetcher.screen(.init(entry.deletion, from: source), on: device, log) { [self] refusal in
+                if let refusal { end(entry.index, .failed(refusal)) } else { passed.append(entry) }
+                waiting -= 1
+                guard waiting == 0 else { return }
+                fetcher.store(passed.map(\.deletion), on: device, log, isPatient: true) { [self, passed] in
+                    written(passed[$0].index, $1, object: nil)
+                }
+            }
         }
     }
 
@@ -103,6 +115,12 @@ final class ObjectBatch: @unchecked Sendable {
         guard Int64(body.readableBytes) == object.bodyLength else {
             return end(index, .failed(StorageFailure(.malformed, "a body of another length than was said")))
         }
+        fetcher.screen(.init(object, of: key(index), from: source), on: device, log) { [self] refusal in
+            if let refusal { end(index, .failed(refusal)) } else { write(object, body, at: index) }
+        }
+    }
+
+    private func write(_ object: ObjectReply, _ body: ByteBuffer, at index: Int) {
         let key = key(index)
         if let error = ExpiryIndex.note(object.head, of: key, timestamp: object.timestamp.rawValue, in: log, .none) {
             return written(index, .failed(error), object: object)

@@ -34,6 +34,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private let reserveAccess: ReserveAccess
     private let onWritten: (WriteOutcome, ObjectReply?) -> Void
     private var call: (any StorageCall)?
+    private var source: UInt16 = 0
     private var object: ObjectReply?
     private var blob: (any StagedBody)?
     private var asked: Int64 = 0
@@ -63,6 +64,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 
     /// On the event loop. The future never fails.
     func start(from source: UInt16, on node: any StorageNode) -> EventLoopFuture<Outcome> {
+        self.source = source
         let address = ObjectAddress(device: source, policy: key.policy, hash: key.hash)
         let call = node.call(
             .readObject(ReadObject(address: address, wanted: .body, isOwn: true, isRepair: !isAwaited)),
@@ -79,7 +81,9 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         case .tombstone(let timestamp):
             let deletion = ObjectFetcher.Deletion(key: key, timestamp: timestamp)
             let work: DiskWork = isAwaited ? .transfer : .repair
-            fetcher.store([deletion], on: device, log, isPatient: false, as: work) { [self] in completed($1) }
+            screen(.init(deletion, from: source)) { [self] in
+                fetcher.store([deletion], on: device, log, isPatient: false, as: work) { [self] in completed($1) }
+            }
         case .object(var object):
             if let renewal, renewal.of == object.timestamp {
                 object.timestamp = renewal.at
@@ -163,6 +167,19 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 
     private func submit(_ body: WriteBody) {
         guard let object else { return }
+        screen(.init(object, of: key, from: source)) { [self] in write(object, body) }
+    }
+
+    /// Comes last, because a snapshot may be taken while a large body arrives.
+    private func screen(_ offer: ObjectFetcher.Offer, then next: @escaping () -> Void) {
+        guard renewal == nil else { return next() }
+        fetcher.screen(offer, on: device, log) { [self] refusal in
+            guard !isOver else { return }
+            if let refusal { end(.failed(refusal)) } else { next() }
+        }
+    }
+
+    private func write(_ object: ObjectReply, _ body: WriteBody) {
         if let error = ExpiryIndex.note(
             object.head, of: key, timestamp: object.timestamp.rawValue, in: log, reserveAccess)
         {

@@ -141,30 +141,42 @@ final class RestartRepair: @unchecked Sendable {
     ) {
         guard let node = server.nodes.node(ofDevice: replica.device) else { return }
         let address = ObjectAddress(device: replica.device, policy: key.policy, hash: key.hash)
-        send(.readObject(ReadObject(address: address, wanted: .version, isOwn: true)), to: node, calls) {
-            [self] reply in
+        let read = ReadObject(address: address, wanted: found.isDeleted ? .head : .version, isOwn: true)
+        send(.readObject(read), to: node, calls) { [self] reply in
             let known: Timestamp
+            var container = found.row.table.hash
             switch reply {
-            case .object(let object): known = object.timestamp
+            case .object(let object):
+                known = object.timestamp
+                // A tombstone's row may name a shard.
+                if let head = try? ObjectHead(decoding: object.head) {
+                    container = places.rowTarget(head, key.policy, device)?.container ?? container
+                }
             case .tombstone(let timestamp): known = timestamp
             case .absent: known = .never
             default: return
             }
             guard known < found.timestamp else { return }
             let row = RowTarget(device: replica.container, container: found.row.table.hash)
-            if let write = write(found, at: address, row) {
-                send(write, to: node, calls) { _ in }
-            } else {
-                let fetch = FetchObjects(
-                    device: replica.device, source: device, policy: key.policy, hashes: [key.hash])
-                // What is fetched tells no rows.
-                var told = found.row
-                told.table.device = replica.container
-                self.fetch(fetch, by: node, tries: Self.fetchTries, calls) { [self, told] in
-                    announce(told, log, calls)
-                }
+            guard let write = write(found, at: address, row, server.fenceHooks?.stamp(for: container)) else {
+                return bring(key, found, to: replica, on: node, calls)
+            }
+            send(write, to: node, calls) { [self] reply in
+                // A replica that fetches it makes sure that no snapshot changes.
+                guard case .failed(let failure) = reply, failure.reason == .closed else { return }
+                bring(key, found, to: replica, on: node, calls)
             }
         }
+    }
+
+    private func bring(
+        _ key: ObjectKey, _ found: Newest, to replica: ObjectReplica, on node: any StorageNode, _ calls: Calls
+    ) {
+        let fetch = FetchObjects(device: replica.device, source: device, policy: key.policy, hashes: [key.hash])
+        // What is fetched tells no rows.
+        var told = found.row
+        told.table.device = replica.container
+        self.fetch(fetch, by: node, tries: Self.fetchTries, calls) { [self, told] in announce(told, log, calls) }
     }
 
     /// Has a replica fetch what it lacks. It may not have found its way back to this node yet, so it is asked again for a while; then the replicator sees
@@ -187,16 +199,19 @@ final class RestartRepair: @unchecked Sendable {
         }
     }
 
-    private func write(_ found: Newest, at address: ObjectAddress, _ row: RowTarget) -> StorageRequest? {
+    private func write(_ found: Newest, at address: ObjectAddress, _ row: RowTarget, _ stamp: ContainerEpoch?)
+        -> StorageRequest?
+    {
         if found.isDeleted {
             return .deleteObject(
-                DeleteObject(address: address, timestamp: found.timestamp, row: row, name: found.row.row.name))
+                DeleteObject(
+                    address: address, timestamp: found.timestamp, row: row, name: found.row.row.name, stamp: stamp))
         }
         guard let (head, body) = found.small else { return nil }
         return .putObject(
             PutObject(
                 address: address, timestamp: found.timestamp, condition: .none, row: row, head: head,
-                body: body))
+                body: body, stamp: stamp))
     }
 
     private func send(

@@ -1,0 +1,82 @@
+import DeviceLog
+import NIOCore
+import Ring
+import StorageWire
+
+/// Keeps a failed write out of the snapshots that were taken without it (decision 115).
+extension ObjectFetcher {
+    /// A version that a device is about to take from another one.
+    struct Offer: Sendable {
+        let key: ObjectKey
+        let source: UInt16
+        let order: HeldObject.Order
+        /// `nil` for a deletion.
+        let head: ByteBuffer?
+
+        init(_ object: ObjectReply, of key: ObjectKey, from source: UInt16) {
+            (self.key, self.source, head) = (key, source, object.head)
+            order = HeldObject.Order(body: object.dataTimestamp, timestamp: object.timestamp)
+        }
+
+        init(_ deletion: Deletion, from source: UInt16) {
+            (key, self.source, head) = (deletion.key, source, nil)
+            order = HeldObject.Order(body: deletion.timestamp, timestamp: deletion.timestamp)
+        }
+    }
+
+    private static let screenTimeout = TimeAmount.seconds(2)
+    private static let heldBack = StorageFailure(.busy, "only a minority has this version, and a snapshot may lack it")
+
+    /// Refuses a version that a majority is known to lack, if it is a deletion or belongs to a closed epoch. Where that
+    /// cannot be told, it may have been acknowledged, and so it passes.
+    ///
+    /// - Parameter then: called at once if the container has no fence.
+    func screen(_ offer: Offer, on device: UInt16, _ log: DeviceLog, then: @escaping (StorageFailure?) -> Void) {
+        let key = offer.key
+        guard !log.fences.isEmpty, !isEventual(key.policy), log.standing(of: key) == .full else { return then(nil) }
+        let head = offer.head.flatMap { try? ObjectHead(decoding: $0) }
+        guard offer.head == nil || head.flatMap({ fence(against: offer, $0, device, log) }) != nil,
+            // A handoff has only writes that count.
+            let primaries = rings()[key.policy]?.primaries(of: key.hash).deviceIDs, primaries.contains(offer.source)
+        else { return then(nil) }
+        // One that is out of sync responds with what it should have.
+        let asked = primaries.filter { $0 != offer.source }.map {
+            server.ask($0, key, .version, within: Self.screenTimeout, on: eventLoop)
+        }
+        EventLoopFuture.whenAllSucceed(asked, on: eventLoop).assumeIsolated().whenSuccess { [self] replies in
+            let others = replies.compactMap(\.self).filter { $0.order != offer.order }
+            guard others.contains(where: { $0.device == device && $0.order < offer.order }),
+                Quorum(replicas: primaries.count).isMajority(others.count)
+            else { return then(nil) }
+            findHead(head, of: key, among: others).assumeIsolated().whenSuccess { [self] head in
+                guard let head, let fence = fence(against: offer, head, device, log) else { return then(nil) }
+                // A newer version is fetched from its own device.
+                if others.allSatisfy({ $0.order < offer.order }) {
+                    let address = ObjectAddress(device: offer.source, policy: key.policy, hash: key.hash)
+                    server.fenceHooks?.adopt(head, address, fence)
+                }
+                then(Self.heldBack)
+            }
+        }
+    }
+
+    /// The container's fence, if the version may be from before it.
+    private func fence(against offer: Offer, _ head: ObjectHead, _ device: UInt16, _ log: DeviceLog) -> UInt64? {
+        guard let container = rowTarget(head, offer.key.policy, device)?.container,
+            case let fence = log.fences.fence(of: container), fence > 0, let epoch = server.fenceHooks?.epoch(head)
+        else { return nil }
+        return offer.head == nil || epoch < fence ? fence : nil
+    }
+
+    /// A tombstone does not tell its container, but the object that it would end does.
+    private func findHead(_ known: ObjectHead?, of key: ObjectKey, among others: [HeldObject])
+        -> EventLoopFuture<ObjectHead?>
+    {
+        guard known == nil, let holder = others.first(where: { $0.object != nil }) else {
+            return eventLoop.makeSucceededFuture(known)
+        }
+        return server.ask(holder.device, key, .head, within: Self.screenTimeout, on: eventLoop).map { held in
+            held?.object.flatMap { try? ObjectHead(decoding: $0.head) }
+        }
+    }
+}
