@@ -1,5 +1,5 @@
 package import NIOCore
-package import Ring
+import Ring
 package import StorageWire
 
 /// What devices leave to the layers above in a container that has a fence, because snapshots may need its records.
