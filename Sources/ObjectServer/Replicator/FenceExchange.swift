@@ -34,7 +34,8 @@ struct FenceExchange: Sendable {
             return log.workers.run(on: eventLoop) {
                 try log.fences.raise(Dictionary(page.map { ($0.container, $0.epoch) }) { max($0, $1) })
             }.flatMap {
-                page.count < FenceRequest.pageSize ? eventLoop.makeSucceededVoidFuture() : learn(from: other, after: end)
+                page.count < FenceRequest.pageSize
+                    ? eventLoop.makeSucceededVoidFuture() : learn(from: other, after: end)
             }
         }
     }
