@@ -181,7 +181,8 @@ struct ListingPage {
         if subdirectory == (list.reverse ? list.endMarker : list.marker) { return skip(subdirectory) }
         guard count < list.limit else { return .stop }
         if list.includesEvidence {
-            ListingEntry.encodeSubdirectory(length: subdirectory.count, evidence: name, into: &entries)
+            let value = list.includesEvidenceValue ? row.value : nil
+            ListingEntry.encodeSubdirectory(length: subdirectory.count, evidence: name, value: value, into: &entries)
         } else {
             ListingEntry.subdirectory(subdirectory).encode(into: &entries)
         }

@@ -64,7 +64,7 @@ final class ListedSegments: SegmentSource {
     {
         let query = ListTable(
             table: container.address(container.primaries.first ?? 0), limit: pageLimit, marker: marker, prefix: prefix)
-        let page = try await loop.replicas.list(
+        let page = try await loop.listings.list(
             container, query.withoutVersions, acceptsMinority: loop.cluster.acceptsMinority)
         return Page(entries: page.encodedEntries, isFull: page.count >= pageLimit)
     }

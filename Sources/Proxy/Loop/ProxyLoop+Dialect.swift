@@ -14,17 +14,6 @@ extension ProxyLoop {
         dialect != .amazon || isInMinIOsPlace ? [dialect.available(in: cluster).item] : []
     }
 
-    /// Whether an object, a version or an unfinished upload would be hidden by the dialect `minio`.
-    package func hasKeysWithLeadingSlash(in bucket: TableTarget) async throws(OperationError) -> Bool {
-        let slash = [UInt8(ascii: "/")]
-        for prefix in [slash, Array(VersionName.prefix(of: slash).dropLast()), UploadName.uploads + slash] {
-            let query = ListTable(table: bucket.address(0), limit: 1, marker: [], prefix: prefix)
-            let page = try await replicas.page(bucket, query)
-            if !page.rows.isEmpty { return true }
-        }
-        return false
-    }
-
     /// In MinIO's place, a bucket that has no dialect ignores ACLs too, without being written to.
     func addingImpliedDialect(to state: TableState) -> TableState {
         guard let head = state.head, !head.container.isEmpty, head.storedItem(S3Item.dialect) == nil, isInMinIOsPlace

@@ -38,7 +38,7 @@ extension MultipartUpload {
 
     /// Returns `nil` if none of these rows is that of an object which has come from the upload.
     private func findListedObject(_ query: ListTable, now: UInt64) async throws(OperationError) -> AbortOutcome? {
-        let page = try await loop.replicas.page(table, query)
+        let page = try await loop.listings.page(table, query)
         guard let row = page.rows.first(where: { $0.upload == id }) else { return nil }
         guard row.isPending else { return .isObject }
         guard !UploadCompletion.isRecent(row.timestamp, now: now) else { return .isCompleting }

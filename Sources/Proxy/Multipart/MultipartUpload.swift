@@ -29,7 +29,7 @@ package struct MultipartUpload {
     var key: ObjectTarget { plan.key }
     /// Where its record is, which holds the metadata of the future object.
     var record: ObjectTarget { key.beside(UploadName.upload(key.object, id)) }
-    var table: TableTarget { TableTarget(cluster: loop.cluster, account: key.account, container: key.container) }
+    var table: TableTarget { key.listing(in: loop.cluster) }
 
     package var parts: UploadParts { UploadParts(upload: self) }
     package var completed: CompletedUpload { CompletedUpload(loop, key, id) }

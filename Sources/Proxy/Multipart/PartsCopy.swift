@@ -17,15 +17,17 @@ struct PartsCopy {
     private let loop: ProxyLoop
     private let source: ObjectTarget
     private let changed: Timestamp
+    private let sharesBodies: Bool
 
     private static let concurrentCopies = 4
     private static let unreadable = OperationError(StorageFailure(.corrupt, "a manifest can't be read"))
 
     /// - Parameter changed: the last change of the object that is to be copied.
-    init(_ loop: ProxyLoop, _ source: ObjectTarget, changed: Timestamp) {
+    init(_ loop: ProxyLoop, _ source: ObjectTarget, changed: Timestamp, sharesBodies: Bool = false) {
         self.loop = loop
         self.source = source
         self.changed = changed
+        self.sharesBodies = sharesBodies
     }
 
     /// Copies any object to another container, with its parts if it has some.
@@ -64,10 +66,22 @@ struct PartsCopy {
     func makeObject(as head: ObjectHead, at plan: WritePlan, attempt: [UInt8], if condition: Precondition? = nil)
         async throws(OperationError) -> Outcome
     {
+        try await makeObject(as: head, at: plan, attempt: attempt, in: nil) { manifest, metadata throws(OperationError) in
+            try await loop.records.put(manifest, at: plan.key, metadata, if: condition)
+        }
+    }
+
+    /// The same for a caller that stores the manifest itself.
+    ///
+    /// - Parameter policy: the storage policy of the copies, if that is not their container's.
+    func makeObject(
+        as head: ObjectHead, at plan: WritePlan, attempt: [UInt8], in policy: UInt8?,
+        store: (_ manifest: ByteBuffer, ObjectMetadata) async throws(OperationError) -> Void
+    ) async throws(OperationError) -> Outcome {
         let id = ByteText.hex(BodyDigest.md5(attempt + Array("/\(changed.rawValue)/".utf8) + plan.key.object))
         let upload = MultipartUpload(loop, plan.key.named, id)
         try await upload.completed.announce()
-        let outcome = try await run(to: { plan.beside(UploadName.part($0, of: id)) })
+        let outcome = try await run(to: { plan.beside(UploadName.part($0, of: id, in: policy)) })
         guard case .copied(let manifest) = outcome else { return outcome }
         do {
             let parts = LeftSegments.objects(in: manifest)?.map(\.object) ?? []
@@ -77,8 +91,8 @@ struct PartsCopy {
             throw error
         }
         do {
-            let metadata = head.metadata.with(type: head.storedType.with(upload: id).with(policy: nil))
-            try await loop.records.put(ByteBuffer(bytes: manifest), at: plan.key, metadata, if: condition)
+            let metadata = head.metadata.with(type: head.storedType.with(upload: id).with(policy: policy))
+            try await store(ByteBuffer(bytes: manifest), metadata)
         } catch {
             // The manifest may still arrive, so the claim stays.
             guard error.isFailedCondition else { throw error }
@@ -103,7 +117,7 @@ struct PartsCopy {
         let destination = { (part: SegmentObject) in place(UploadName.number(ofPart: part.object) ?? 0) }
         try await loop.executor.forEach(parts.count, width: Self.concurrentCopies) { index in
             let transfer = ObjectTransfer(loop, from: source.beside(parts[index].object))
-            if try await transfer.copy(to: { _ in destination(parts[index]) }) { return }
+            if try await transfer.copy(to: { _ in destination(parts[index]) }, sharesBody: sharesBodies) { return }
             throw OperationError(StorageFailure(.corrupt, "a part is not there"))
         }
         let renamed = StaticManifest.renamed(manifest) { part in

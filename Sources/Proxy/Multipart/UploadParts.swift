@@ -51,6 +51,6 @@ package struct UploadParts {
         let table = upload.table
         let prefix = UploadName.parts(of: upload.id)
         let query = ListTable(table: table.address(0), limit: limit, marker: marker, prefix: prefix)
-        return try await upload.loop.replicas.page(table, query).rows
+        return try await upload.loop.listings.page(table, query).rows
     }
 }

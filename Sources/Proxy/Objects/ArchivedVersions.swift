@@ -136,7 +136,7 @@ package struct ArchivedVersions {
         let query = ListTable(
             table: table.address(table.primaries.first ?? 0), limit: Self.pageSize,
             prefix: Self.prefix(of: plan.key.object), reverse: true)
-        let page = try await loop.replicas.list(table, query, acceptsMinority: loop.cluster.acceptsMinority)
+        let page = try await loop.listings.list(table, query, acceptsMinority: loop.cluster.acceptsMinority)
         var rows: [TableRow] = []
         _ = ListingEntry.forEach(in: page.encodedEntries) { entry in
             if case .row(let row) = entry, row.storedType != nil { rows.append(row) }

@@ -279,7 +279,7 @@ struct ReplicaCopy {
         let key = plan.key
         let table = TableTarget(cluster: loop.cluster, account: key.account, container: key.container)
         let newest = ListTable(table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key.object))
-        guard let row = try await loop.replicas.page(table, newest).rows.first, row.isDeleteMarker,
+        guard let row = try await loop.listings.page(table, newest).rows.first, row.isDeleteMarker,
             VersionName.decode(row.name)?.id.timestamp ?? .never > version.timestamp
         else { return }
         try await VersionedKey(loop, plan).unlink(ifPointingTo: version)

@@ -74,17 +74,7 @@ struct ObjectTransfer {
         let target = plan.key.with(reserveAccess: min(plan.key.reserveAccess, .limited))
         let upload = ObjectUpload(loop, to: target, length: head.size, cipher: cipher)
         var type = original.record.type
-        let mayShare =
-            sharesBody && original.reply.body == nil && cipher == nil && target.mayShareBodies
-            && head.size > loop.limits.inlineBody && target.policy == type.policy ?? original.storedPolicy
-        let isShared = mayShare ? await upload.share(original.sources, etag: head.etag) : false
-        if !isShared { try await original.copy(into: upload) }
-        let body = try await upload.finish()
-        // The ETag of an encrypted body is that of the bytes as they were sent.
-        guard body.size == head.size, body.etag == head.etag || head.bodyLock != nil else {
-            throw OperationError(StorageFailure(.corrupt, "a copy has other bytes"))
-        }
-        try await upload.commitFragments()
+        try await Self.send(original, as: head, to: upload, sharesBody: sharesBody && cipher == nil, loop)
 
         // The copy is in the storage policy of its container, unless it is a manifest whose parts stay where they are.
         let leavesPolicy = type.manifest == nil && type.policy != nil
@@ -93,6 +83,24 @@ struct ObjectTransfer {
         }
         if leavesPolicy { type = type.with(policy: nil) }
         return Staged(original: original, head: head.with(type: type.with(written: nil)), upload: upload, loop: loop)
+    }
+
+    /// Gives a record's body to an upload as it is stored, finishes that, and checks the bytes against the copy's head.
+    static func send(
+        _ original: OpenRecord, as head: ObjectHead, to upload: ObjectUpload, sharesBody: Bool, _ loop: ProxyLoop
+    ) async throws(OperationError) {
+        let mayShare =
+            sharesBody && original.reply.body == nil && upload.target.mayShareBodies
+            && head.size > loop.limits.inlineBody
+            && upload.target.policy == original.record.type.policy ?? original.storedPolicy
+        let isShared = mayShare ? await upload.share(original.sources, etag: head.etag) : false
+        if !isShared { try await original.copy(into: upload) }
+        let body = try await upload.finish()
+        // The ETag of an encrypted body is that of the bytes as they were sent.
+        guard body.size == head.size, body.etag == head.etag || head.bodyLock != nil else {
+            throw OperationError(StorageFailure(.corrupt, "a copy has other bytes"))
+        }
+        try await upload.commitFragments()
     }
 
     /// The head with at least the encryption that the plan asks for, and the cipher for a body that is still plaintext.

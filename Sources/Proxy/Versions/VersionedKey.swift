@@ -35,7 +35,7 @@ struct VersionedKey {
         // A row that has outlasted its version. A deletion that is repeated removes it.
         var deleted: VersionID?
         for _ in 0..<Self.sourceSearch.maxPages {
-            let page = try await loop.replicas.page(table, query)
+            let page = try await loop.listings.page(table, query)
             for row in page.rows {
                 guard let id = VersionName.split(row.name)?.id, id.tieBreak == tieBreak else { continue }
                 switch try await find(id) {
@@ -54,9 +54,9 @@ struct VersionedKey {
     /// The highest listed ids, in descending order.
     func newestIDs() async throws(OperationError) -> [VersionID] {
         let table = table
-        return try await loop.replicas.fewRows(table, query(table, limit: Self.maxCandidates)).compactMap {
-            VersionName.decode($0.name)?.id
-        }
+        let hasBase = plan.key.history?.base != nil
+        let rows = try await loop.listings.fewRows(table, query(table, limit: Self.maxCandidates), hasBase: hasBase)
+        return rows.compactMap { VersionName.decode($0.name)?.id }
     }
 
     /// The rows of its versions and delete markers, by descending id.
@@ -66,7 +66,7 @@ struct VersionedKey {
         let table = table
         var query = query(table, limit: limit, after: marker)
         query.includesDeleted = includesDeleted
-        return try await loop.replicas.page(table, query)
+        return try await loop.listings.page(table, query)
     }
 
     /// Another node can write a version before this one knows that versioning is on, so the key itself is asked.
@@ -76,9 +76,7 @@ struct VersionedKey {
         return plan.key.isEventual ? false : try await !newestIDs().isEmpty
     }
 
-    private var table: TableTarget {
-        TableTarget(cluster: loop.cluster, account: plan.key.account, container: plan.key.container)
-    }
+    private var table: TableTarget { plan.key.listing(in: loop.cluster) }
 
     private func query(_ table: TableTarget, limit: Int, after marker: [UInt8] = []) -> ListTable {
         ListTable(

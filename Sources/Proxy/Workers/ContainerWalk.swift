@@ -310,10 +310,12 @@ final class ContainerWalk: @unchecked Sendable {
     }
 
     /// Returns a page of the container's rows, or `nil` after a stop or a failure. A failure is noted.
-    func list(_ container: TableTarget, _ query: ListTable) async -> TablePage? {
+    ///
+    /// - Parameter isStored: whether they are the rows of its own table, instead of those that `Listings` shows.
+    func list(_ container: TableTarget, _ query: ListTable, isStored: Bool = true) async -> TablePage? {
         guard !isStopped else { return nil }
         do {
-            return try await loop.replicas.page(container, query)
+            return try await isStored ? loop.replicas.page(container, query) : loop.listings.page(container, query)
         } catch {
             note(error, container)
             return nil

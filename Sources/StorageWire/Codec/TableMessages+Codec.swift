@@ -115,7 +115,10 @@ extension ListTable {
         static let includesDeleted = Options(rawValue: 2)
         static let omitsSubdirectories = Options(rawValue: 4)
         static let includesEvidence = Options(rawValue: 8)
-        static let all: Options = [.reverse, .includesDeleted, .omitsSubdirectories, .includesEvidence]
+        static let includesEvidenceValue = Options(rawValue: 16)
+        static let all: Options = [
+            .reverse, .includesDeleted, .omitsSubdirectories, .includesEvidence, .includesEvidenceValue,
+        ]
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -124,6 +127,7 @@ extension ListTable {
         if includesDeleted { options.insert(.includesDeleted) }
         if omitsSubdirectories { options.insert(.omitsSubdirectories) }
         if includesEvidence { options.insert(.includesEvidence) }
+        if includesEvidenceValue { options.insert(.includesEvidenceValue) }
         buffer.write(table)
         buffer.writeInteger(UInt32(clamping: limit))
         buffer.writeInteger(options.rawValue)
@@ -142,6 +146,7 @@ extension ListTable {
         includesDeleted = options.contains(.includesDeleted)
         omitsSubdirectories = options.contains(.omitsSubdirectories)
         includesEvidence = options.contains(.includesEvidence)
+        includesEvidenceValue = options.contains(.includesEvidenceValue)
         marker = try reader.shortBytes()
         endMarker = try reader.shortBytes()
         prefix = try reader.shortBytes()

@@ -218,6 +218,10 @@ package struct ListTable: Equatable, Sendable {
     package var omitsSubdirectories: Bool
     /// Each subdirectory comes with the name of the first live row that the scan met in it. From format level 1.1.
     package var includesEvidence = false
+    /// The evidence comes with the value of its row.
+    package var includesEvidenceValue = false
+    /// A row on which no majority of the replicas agrees is listed as a deleted one. Only the proxy knows this option.
+    package var marksDisputes = false
 
     package static let maximumLimit = 10_000
 
@@ -287,11 +291,13 @@ package enum ListingEntry: Equatable, Sendable {
 
     /// The encoded form of a subdirectory with its evidence: a live row whose first `length` bytes are its name.
     package static func encodeSubdirectory(
-        length: Int, evidence: UnsafeRawBufferPointer, into buffer: inout ByteBuffer
+        length: Int, evidence: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer? = nil,
+        into buffer: inout ByteBuffer
     ) {
-        buffer.writeInteger(UInt8(3))
+        buffer.writeInteger(UInt8(value == nil ? 3 : 4))
         buffer.writeShortBytes(UnsafeRawBufferPointer(rebasing: evidence[..<length]))
         buffer.writeShortBytes(UnsafeRawBufferPointer(rebasing: evidence[length...]))
+        if let value { buffer.writeShortBytes(value) }
     }
 
     /// - Parameter sharesMemory: saves copying a row's value, but the row then keeps the whole page in memory.
@@ -306,8 +312,9 @@ package enum ListingEntry: Equatable, Sendable {
                     name: name, timestamp: Timestamp(rawValue: try reader.integer()), deleted: kind == 2,
                     policy: try reader.integer(), bytes: try reader.integer(), count: try reader.integer(),
                     value: sharesMemory ? try reader.shortSlice() : ByteBuffer(bytes: try reader.shortBytes())))
-        case 3:
+        case 3, 4:
             _ = try reader.shortSlice()
+            if kind == 4 { _ = try reader.shortSlice() }
             self = .subdirectory(name)
         default: throw .malformed("listing entry \(kind)")
         }

@@ -126,13 +126,13 @@ extension ProxyRequest {
     }
 
     func recount(_ table: TableTarget, _ state: TableState) async throws -> TableState {
-        try await loop.replicas.recount(table, state, waits: head.method == .head)
+        try await loop.listings.recount(table, state, waits: head.method == .head)
     }
 
     func list(_ table: TableTarget, _ query: ListTable, sharded: TableHead? = nil)
         async throws(OperationError) -> ListingPage
     {
-        try await loop.replicas.listForClient(
+        try await loop.listings.list(
             table, query, acceptsMinority: table.kind == .container ? loop.cluster.acceptsMinority : nil,
             sharded: sharded, reserve: exchange.reserveDocument)
     }

@@ -55,9 +55,7 @@ package final class ObjectPermit {
     package var isOwner: Bool { grant.isOwner }
     var isUnconditional: Bool { grant.isUnconditional }
     /// The listing of the bucket.
-    package var table: TableTarget {
-        TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
-    }
+    package var table: TableTarget { target.listing(in: loop.cluster) }
 
     /// Where the named version is, or else the key.
     package var place: ObjectTarget {

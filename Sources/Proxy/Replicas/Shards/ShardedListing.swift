@@ -128,12 +128,16 @@ final class ShardedListing {
             count += added
             return true
         }
-        return ListingEntry.forEach(in: page) { entry in
-            let prefix: [UInt8]? = if case .subdirectory(let name) = entry { name } else { nil }
-            guard count < query.limit, prefix == nil || prefix != lastPrefix else { return }
-            entry.encode(into: &entries)
-            count += 1
-            lastPrefix = prefix
+        return page.withUnsafeReadableBytes { bytes in
+            guard let spans = ListingSpan.any(in: bytes) else { return false }
+            for span in spans where count < query.limit {
+                let prefix = span.timestamp == nil ? Array(bytes[span.name]) : nil
+                guard prefix == nil || prefix != lastPrefix else { continue }
+                entries.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[span.bytes]))
+                count += 1
+                lastPrefix = prefix
+            }
+            return true
         }
     }
 }

@@ -149,8 +149,9 @@ package final class MergedListing {
         var places = Array(repeating: 0, count: pages.count)
         var deleted = 0
         let countBefore = count
-        while count < query.limit, let row = Self.newest(of: pages, at: places, precedes: precedes) {
+        while count < query.limit, var row = Self.newest(of: pages, at: places, precedes: precedes) {
             if let bound, precedes(bound, row.name) { break }
+            let isDisputed = query.marksDisputes && isDisputed(row, in: pages, at: places)
             var holders = 0
             for index in pages.indices where places[index] < pages[index].rows.count {
                 guard pages[index].rows[places[index]].name == row.name else { continue }
@@ -158,9 +159,9 @@ package final class MergedListing {
                 holders += 1
             }
             if row.deleted { deleted += 1 }
-            if row.deleted && !query.includesDeleted || collapsed.map({ row.name.starts(with: $0) }) ?? false {
-                continue
-            }
+            let isOmitted = row.deleted && !query.includesDeleted && !isDisputed
+            if isOmitted || collapsed.map({ row.name.starts(with: $0) }) ?? false { continue }
+            if isDisputed { row.deleted = true }
             guard fetchesDeleted || holders == pages.count else { return fetchDeleted(from: row.name) }
             marker = row.name
             collapsed = take(row) ?? collapsed
@@ -173,6 +174,12 @@ package final class MergedListing {
             marker = query.marker(past: collapsed)
             if count - countBefore <= 1 { batch = Self.subdirectoryBatch }
         }
+    }
+
+    /// Whether the newest row of a name is on a minority only, and some replica lists the name.
+    private func isDisputed(_ newest: TableRow, in pages: [Page], at places: [Int]) -> Bool {
+        let rows = zip(pages, places).compactMap { $0.rows.dropFirst($1).first }.filter { $0.name == newest.name }
+        return rows.contains { !$0.deleted } && rows.count { $0.timestamp == newest.timestamp } < tables[0].needed
     }
 
     /// A replica that does not list this name may have deleted it, or may never have had it.

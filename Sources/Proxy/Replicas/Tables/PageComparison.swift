@@ -33,6 +33,7 @@ struct PageComparison {
         var isAtEnd: Bool { next == spans.count }
         var name: ArraySlice<UInt8> { bytes[spans[next].name] }
         var evidence: ArraySlice<UInt8> { bytes[spans[next].evidence] }
+        var value: ArraySlice<UInt8> { bytes[spans[next].value] }
         var entry: ArraySlice<UInt8> { bytes[spans[next].bytes] }
         var timestamp: Timestamp? { spans[next].timestamp }
     }
@@ -44,6 +45,7 @@ struct PageComparison {
     private(set) var marker: [UInt8]?
 
     private let isReversed: Bool
+    private let marksDisputes: Bool
     private var cursors: [Cursor] = []
     /// By table, how many replicas confirm an entry: a majority, or all that have replied if those are fewer.
     private let quorums: [Int]
@@ -58,6 +60,7 @@ struct PageComparison {
     /// - Parameter replicas: how many each table has.
     init?(_ pages: [ReplicaPages.Page], replicas: [Int], _ query: ListTable, limit: Int) {
         isReversed = query.reverse
+        marksDisputes = query.marksDisputes
         quorums = replicas.indices.map { table in
             min(Quorum(replicas: replicas[table]).majority, pages.count { $0.table == table })
         }
@@ -105,7 +108,9 @@ struct PageComparison {
             for holder in holders where cursors[holder].timestamp ?? .never > cursors[newest].timestamp ?? .never {
                 newest = holder
             }
-            return pieces.append(.confirmed(cursors[newest].entry))
+            if !marksDisputes || isQuorum(holders, where: { cursors[$0].timestamp == cursors[newest].timestamp }) {
+                return pieces.append(.confirmed(cursors[newest].entry))
+            }
         }
         let name = Array(cursors[holders[0]].name)
         guard let run = lastRun, pieces.count - 1 - run <= Self.maxGap else {
@@ -123,7 +128,7 @@ struct PageComparison {
         var evidence = cursors[holders[0]].evidence
         for holder in holders {
             let own = cursors[holder].evidence
-            if isQuorum(holders, where: { cursors[$0].evidence == own }) {
+            if isQuorum(holders, where: { cursors[$0].evidence == own && cursors[$0].value == cursors[holder].value }) {
                 return pieces.append(.confirmed(cursors[holder].entry))
             }
             if own.order(to: evidence, reversed: isReversed) < 0 { evidence = own }

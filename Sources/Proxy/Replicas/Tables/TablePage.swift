@@ -14,12 +14,13 @@ package struct TablePage: Sendable {
         completion: @escaping (Result<TablePage, StorageFailure>) -> Void
     ) {
         TableListing.run(loop, table, query) { outcome in
-            completion(
-                outcome.flatMap { page in
-                    rows(page.count, in: page.encodedEntries).map {
-                        TablePage(state: page.state, rows: $0, next: page.count < query.limit ? nil : $0.last?.name)
-                    }
-                })
+            completion(outcome.flatMap { decode($0, limit: query.limit) })
+        }
+    }
+
+    static func decode(_ page: ListingPage, limit: Int) -> Result<TablePage, StorageFailure> {
+        rows(page.count, in: page.encodedEntries).map {
+            TablePage(state: page.state, rows: $0, next: page.count < limit ? nil : $0.last?.name)
         }
     }
 

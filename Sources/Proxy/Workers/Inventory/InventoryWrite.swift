@@ -76,7 +76,7 @@ struct InventoryWrite {
     }
 
     private func read(_ query: ListTable) async throws(OperationError) -> [ListingEntry] {
-        try await loop.replicas.list(inventory.bucket, query).entries()
+        try await loop.listings.list(inventory.bucket, query).entries()
     }
 
     private func compress(_ page: Page) async throws(OperationError) -> ByteBuffer {

@@ -86,7 +86,9 @@ final class LifecycleRun {
     private func forEachPage(of first: ListTable, _ work: (TablePage) async -> Void) async {
         var query = first
         while !isCancelled {
-            guard let page = await walk.list(bucket, query.within(range)) else { return retryInNextPass() }
+            guard let page = await walk.list(bucket, query.within(range), isStored: false) else {
+                return retryInNextPass()
+            }
             listedRows += page.rows.count
             await work(page)
             guard let next = page.next else { return }

@@ -134,11 +134,13 @@ struct ReplicationLink {
     }
 
     func page(_ query: ListTable) async throws(ReplicationFailure) -> TablePage {
-        do { return try await loop.replicas.page(table, query) } catch { throw ReplicationFailure(error) }
+        do { return try await loop.listings.page(table, query) } catch { throw ReplicationFailure(error) }
     }
 
     func fewRows(_ query: ListTable) async throws(ReplicationFailure) -> [TableRow] {
-        do { return try await loop.replicas.fewRows(table, query) } catch { throw ReplicationFailure(error) }
+        do { return try await loop.listings.fewRows(table, query, hasBase: facts.base != nil) } catch {
+            throw ReplicationFailure(error)
+        }
     }
 
     /// Stores the destination's peer id in the bucket's metadata, or removes it.

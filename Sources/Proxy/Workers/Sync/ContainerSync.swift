@@ -163,7 +163,7 @@ package final class ContainerSync: @unchecked Sendable {
         while !walk.isStopped, eventLoop.now < deadline {
             let page: TablePage
             do throws(OperationError) {
-                page = try await loop.replicas.page(
+                page = try await loop.listings.page(
                     turn.container, after: turn.walk.marker, limit: Self.pageSize, includesDeleted: true)
             } catch {
                 note(error.summary, turn.container)
@@ -171,8 +171,9 @@ package final class ContainerSync: @unchecked Sendable {
                 return false
             }
             let rows = page.rows.filter { turn.walk.wants($0) }
+            let history = page.state.head.flatMap { BucketHistory(of: $0) }
             await loop.runSteps(rows.count, width: Self.objectsAtOnce, pacedBy: control) { [self] index in
-                await send(rows[index], turn)
+                await send(rows[index], history, turn)
             }
             guard !turn.isBlocked, !walk.isStopped else { return false }
             guard let next = page.next else { return true }
@@ -182,13 +183,13 @@ package final class ContainerSync: @unchecked Sendable {
         return false
     }
 
-    private func send(_ row: TableRow, _ turn: Turn) async {
+    private func send(_ row: TableRow, _ history: BucketHistory?, _ turn: Turn) async {
         guard !turn.isBlocked, !walk.isStopped else { return }
         let container = turn.container
         guard
             let object = ObjectTarget(
                 cluster: loop.cluster, policy: row.policy, account: container.account, container: container.container,
-                containerHash: container.hash, object: row.name)
+                containerHash: container.hash, object: row.name)?.with(history: history)
         else { return turn.walk.note(failed: row) }
         do throws(ObjectSync.Failure) {
             try await ObjectSync(loop: loop, target: object, line: turn.line, denials: turn.denials).send(row)
