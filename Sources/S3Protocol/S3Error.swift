@@ -90,6 +90,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
     case noSuchLifecycleConfiguration = "NoSuchLifecycleConfiguration"
     case noSuchObjectLockConfiguration = "NoSuchObjectLockConfiguration"
     case noSuchPublicAccessBlockConfiguration = "NoSuchPublicAccessBlockConfiguration"
+    case noSuchSnapshot = "NoSuchSnapshot"
     case noSuchTagSet = "NoSuchTagSet"
     case noSuchUpload = "NoSuchUpload"
     case noSuchVersion = "NoSuchVersion"
@@ -119,7 +120,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
         case .noSuchBucket, .noSuchBucketPolicy, .noSuchConfiguration, .noSuchCORSConfiguration, .noSuchKey,
             .noSuchLifecycleConfiguration,
             .noSuchObjectLockConfiguration, .noSuchPublicAccessBlockConfiguration, .noSuchTagSet, .noSuchUpload,
-            .noSuchVersion,
+            .noSuchVersion, .noSuchSnapshot,
             .noSuchWebsiteConfiguration, .objectLockConfigurationNotFoundError, .ownershipControlsNotFoundError,
             .replicationConfigurationNotFoundError, .serverSideEncryptionConfigurationNotFoundError:
             404
@@ -202,6 +203,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
             "The specified upload does not exist. The upload ID may be invalid, or the upload may have been aborted or completed."
         case .noSuchVersion: "The specified version does not exist."
         case .missingSecurityHeader: "Your request is missing a required header."
+        case .noSuchSnapshot: "The bucket has no such snapshot."
         case .noSuchBucketPolicy: "The bucket policy does not exist."
         case .noSuchCORSConfiguration: "The CORS configuration does not exist."
         case .noSuchLifecycleConfiguration: "The lifecycle configuration does not exist."

@@ -57,9 +57,12 @@ package final class ContainerFacts: Sendable {
     package var base: BucketBase? { history?.base }
     /// The snapshot that `BUCKET--at-NAME` shows. All else, also the name in `head`, is the live bucket's.
     package var view: Snapshot? { history?.view }
+    package let isSnapshot: Bool
     private let account: TableHead?
     /// By snapshot number.
     private let views = Mutex<[UInt64: ContainerFacts]>([:])
+    /// The same by what follows `--at-`, where no container has that name.
+    private let addressedViews = Mutex<[String: ContainerFacts]>([:])
     private let lifecycleItem: ParsedOnce<LifecycleRules>?
     private let corsItem: ParsedOnce<CORSRules>?
     private let websiteItem: ParsedOnce<WebsiteConfiguration>?
@@ -78,6 +81,7 @@ package final class ContainerFacts: Sendable {
         view: Snapshot? = nil
     ) {
         self.account = account
+        isSnapshot = view != nil
         history = BucketHistory(of: head, view: view)
         let flag =
             head.value(of: "X-Container-Rfc-Compliant-Etags") ?? account?.value(of: "X-Account-Rfc-Compliant-Etags")
@@ -120,7 +124,8 @@ package final class ContainerFacts: Sendable {
 extension ContainerFacts {
     /// For a user's own policies, which still bind the `SegmentCopies` of objects whose container is gone.
     convenience init(missing object: ObjectName, _ loop: ProxyLoop) {
-        let head = TableHead(account: object.account, container: object.container, policy: 0, created: .never, put: .never)
+        let head = TableHead(
+            account: object.account, container: object.container, policy: 0, created: .never, put: .never)
         self.init(of: loop.hash(account: object.account, container: object.container), head: head)
     }
 
@@ -129,12 +134,26 @@ extension ContainerFacts {
         if let known = views.withLock({ $0[snapshot.number] }) { return known }
         let facts = ContainerFacts(
             of: hash, head: head, account: account, quotas: nil, encryption: encryption, view: snapshot)
-        views.withLock { $0[snapshot.number] = facts }
+        views.withLock { views in
+            facts.leaseEnd.store(leaseEnd.load(ordering: .sequentiallyConsistent), ordering: .sequentiallyConsistent)
+            views.updateValue(facts, forKey: snapshot.number)?.endLease()
+        }
         return facts
     }
 
+    /// See `SnapshotCatalog.snapshot(addressedAs:)`.
+    func view(addressedAs name: String) -> ContainerFacts? {
+        guard let view = snapshots.snapshot(addressedAs: name).map(viewing) else { return nil }
+        addressedViews.withLock { $0[name] = view }
+        return view
+    }
+
+    func knownView(addressedAs name: String) -> ContainerFacts? { addressedViews.withLock { $0[name] } }
+
     /// Whether they are still cached. Until then, no deletion of the container can have found it empty.
-    func isLeased(at now: NIODeadline) -> Bool { now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent) }
+    func isLeased(at now: NIODeadline) -> Bool {
+        now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent)
+    }
 
     /// The head of a sharded container whose lease shows that it exists, so that a listing need not read it.
     func leasedShardedHead(on loop: ReplicaLoop) -> TableHead? {
@@ -143,13 +162,17 @@ extension ContainerFacts {
         return isLeased(at: loop.eventLoop.now) ? head : nil
     }
 
-    fileprivate func endLease() { leaseEnd.store(0, ordering: .sequentiallyConsistent) }
+    fileprivate func endLease() {
+        leaseEnd.store(0, ordering: .sequentiallyConsistent)
+        if history != nil { views.withLock { $0.values.forEach { $0.endLease() } } }
+    }
 
     /// The places of an object in the container; `nil` when the container's storage policy is not known here yet.
     func target(_ object: [UInt8], in cluster: Cluster) -> ObjectTarget? {
         ObjectTarget(
             cluster: cluster, policy: head.policy, account: head.account, container: head.container,
-            containerHash: hash, layoutVersion: head.sharding?.layoutVersion ?? 0, object: object)
+            containerHash: hash, layoutVersion: head.sharding?.layoutVersion ?? 0, object: object
+        )?.with(history: history)
     }
 }
 

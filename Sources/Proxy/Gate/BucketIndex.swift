@@ -36,6 +36,14 @@ package struct BucketIndex {
         }
     }
 
+    /// The account of the bucket that has this name, or this stem in the aliases of its snapshots.
+    func owner(ofStem stem: [UInt8]) async throws -> [UInt8]? {
+        if let entry = try await find(stem) { return entry.account }
+        let table = TableTarget(cluster: request.loop.cluster, account: LeftSegments.account, container: Self.container)
+        guard let name = try await request.gate.lookup.expand(stem, in: table) else { return nil }
+        return try await find(name)?.account
+    }
+
     /// Gives a name to an account. False if it has any other entry than the one that is to be replaced.
     package func claim(_ name: [UInt8], by account: [UInt8], insteadOf entry: Entry?) async throws -> Bool {
         let (loop, target) = (request.loop, try await target(name))

@@ -16,7 +16,7 @@ struct ContainerLookup {
     static let uncertainAccount = OperationError(StorageFailure(.unreachable, "no majority of the account's replicas"))
 
     private let request: ProxyRequest
-    private var loop: ProxyLoop { request.loop }
+    var loop: ProxyLoop { request.loop }
     private var cache: ContainerFactsCache { request.gateway.facts }
 
     init(_ request: ProxyRequest) {
@@ -60,7 +60,7 @@ struct ContainerLookup {
         return try await readContainer(name, in: account)
     }
 
-    private func readContainer(_ name: [UInt8], in accountName: [UInt8]) async throws -> ContainerFacts? {
+    func readContainer(_ name: [UInt8], in accountName: [UInt8]) async throws -> ContainerFacts? {
         let generation = cache.generation
         let account = try await account(accountName, acceptsMinority: true)
         guard account.isUsable else { return nil }
@@ -70,7 +70,7 @@ struct ContainerLookup {
         guard account.isCertain || state.head.map({ loop.cluster.isEventual($0.policy) }) ?? false else {
             throw Self.uncertainAccount
         }
-        guard state.isLive, let head = state.head else { return nil }
+        guard state.isLive, let head = state.head, !head.isRetired else { return nil }
         let quotas = Quotas(container: head, account: account.head, policy: loop.cluster.policyName(head.policy))
         request.gateway.storedDocuments.check(head)
         let own = loop.defaultEncryption(of: head)

@@ -16,7 +16,7 @@ extension Gate {
     /// Looks up the container of the path ahead of the admission, so that every response has its CORS headers.
     package func findContainerOfPath() async throws -> ContainerFacts? {
         guard let account = request.endpoint.account, let name = request.endpoint.container else { return nil }
-        request.bucket = try await lookup.container(name, in: account)
+        request.bucket = try await lookup.containerOrSnapshot(name, in: account)
         return request.bucket
     }
 
@@ -62,7 +62,8 @@ extension Gate {
         guard !request.gateway.users.isSuspended(storageAccount: account, now: request.gateway.now()) else { return [] }
         let ofAccount = try await request.loop.replicas.read(TableTarget(cluster: request.cluster, account: account))
             .head
-        let ofContainer = try await lookup.container(name, in: account)?.head
+        let ofContainer = try await lookup.containerOrSnapshot(name, in: account)?.head
+        let name = ofContainer?.container ?? name
         return LinkKeySlot.ofAccount.compactMap {
             $0.key(of: ofAccount, opening: Pass(account: account, container: nil), request.gateway.users)
         }
@@ -83,7 +84,8 @@ extension Gate {
         let loop = request.loop
         let bucket = facts.bucket ?? nil
         switch fact {
-        case .bucket: facts.bucket = .some(try await lookup.container(access.bucket ?? [], in: access.account))
+        case .bucket:
+            facts.bucket = .some(try await lookup.containerOrSnapshot(access.bucket ?? [], in: access.account))
         case .archive(let name): facts.archive = .some(try await lookup.container(name, in: access.account))
         case .accountACL:
             let head = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: access.account)).head

@@ -63,6 +63,7 @@ package struct Gate {
         var access = try accessToPath(action)
         access.defersDenials = true
         let grant = try await decide(access, &facts)
+        try request.bucket?.requireWritable(for: action, request)
         var isAccountCertain = true
         if request.bucket == nil {
             // A container's listing may be eventual, and then its account need not be certain.
@@ -94,7 +95,7 @@ package struct Gate {
         let access = try accessToPath(action)
         if request.bucket == nil { request.bucket = lookup.cachedContainer(access.bucket ?? [], in: access.account) }
         guard let bucket = request.bucket, bucket.policy == nil, requester.user?.policies == nil, !hasLimits,
-            bucket.quotas == nil || request.isRead
+            !bucket.isSnapshot, bucket.quotas == nil || request.isRead
         else { return nil }
         var facts = AccessFacts(bucket: bucket)
         guard let grant = try (try? AccessDecision.decide(access, self, &facts))?.get() else { return nil }
@@ -123,6 +124,7 @@ package struct Gate {
     /// Applies the limits to a request whose rights depend on its body, or that needs none.
     package func admitPending() async throws -> PendingPermit {
         guard let bucket = request.bucket else { throw OperationError(.notFound) }
+        try bucket.requireWritable(for: nil, request)
         if requester.owns(bucket.head.account) { request.grant = Grant(isOwner: true) }
         try await waitForLimits()
         return PendingPermit(request, bucket: bucket)
@@ -136,7 +138,7 @@ package struct Gate {
         }
         if request.endpoint.object == nil {
             _ = try await admitBucket(.options)
-            return try await lookup.container(name, in: account)
+            return try await lookup.containerOrSnapshot(name, in: account)
         }
         var facts = AccessFacts()
         _ = try await admit(try accessToPath(.options), &facts)
@@ -219,6 +221,7 @@ package struct Gate {
         if facts.bucket == nil { try await lookUp(.bucket, for: access, &facts) }
         let bucket = facts.bucket ?? nil
         guard bucket != nil || action.effect == .create else { throw OperationError(.notFound) }
+        try bucket?.requireWritable(for: action, request)
         if let bucket { try await waitForLimits(in: bucket, isWrite: false) }
         if action.effect == .create { try await request.audit.waitForBudget(isAboutObject: false) }
         return BucketPermit(request, access, grant: grant, facts: bucket, isAccountCertain: true)
@@ -279,6 +282,20 @@ package struct Gate {
 
     /// Asks `AccessDecision`, and looks up what it needs. Throws only if a lookup fails.
     func decision(on access: AccessRequest, _ facts: inout AccessFacts) async throws -> Result<Grant, OperationError> {
+        if facts.bucket == nil, access.bucket.flatMap(SnapshotName.split) != nil {
+            try await lookUp(.bucket, for: access, &facts)
+        }
+        if let view = facts.bucket ?? nil, view.isSnapshot {
+            return try await decision(on: access, inSnapshot: view, &facts)
+        }
+        return try await decisionByName(on: access, &facts)
+    }
+
+    /// The same for a bucket under its own name.
+    @inline(__always)
+    func decisionByName(on access: AccessRequest, _ facts: inout AccessFacts) async throws
+        -> Result<Grant, OperationError>
+    {
         while true {
             do throws(AccessFacts.Missing) {
                 let decision = try AccessDecision.decide(access, self, &facts)
@@ -343,6 +360,7 @@ extension ContainerFacts {
     /// Throws if the bucket takes no such request now, whoever sends it.
     fileprivate func requireState(for action: AccessAction, on key: [UInt8], _ request: ProxyRequest) throws {
         guard isOpen(toRecovery: request.requester.isRecovery) else { throw recoveryRefusal }
+        if isSnapshot { try requireWritable(for: action, request) }
         if isInTransfer, !request.isRead, action.effect != .read { throw TransferMark.refusal }
         if dialect.hides(key), action.effect == .create {
             throw OperationError(.invalid, "In a container with MinIO's dialect, no name begins with a slash")

@@ -64,6 +64,10 @@ extension S3Route {
         S3Route(.get, "replication", .bucket(.getReplication, S3Replication.get)),
         S3Route(.put, "replication", .bucket(.putReplication, S3Replication.put)),
         S3Route(.delete, "replication", .bucket(.putReplication, S3Replication.delete)),
+        S3Route(.get, "snapshots", .bucket(.listSnapshots, S3Snapshots.list)),
+        S3Route(.put, "snapshots", .bucket(.createSnapshot, S3Snapshots.create)),
+        S3Route(.post, "snapshots", .bucket(.lockSnapshot, S3Snapshots.lock)),
+        S3Route(.delete, "snapshots", .bucket(.deleteSnapshot, S3Snapshots.delete)),
     ]
 
     static let objectRoutes: [S3Route] = [

@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// What the owner of a bucket lets others do there, or forbids, himself included.
 ///
@@ -42,6 +43,32 @@ package struct BucketPolicy: Sendable {
 
     /// Returns the text to store for a new policy.
     package static func storedText(_ text: [UInt8]) -> [UInt8] { PolicyDocument.fitted(text, into: limit) }
+
+    /// The `Deny` statements of a stored policy, as the policy of another bucket; `nil` if they can't be read.
+    package static func denials(in text: [UInt8], movedTo bucket: [UInt8]) -> [UInt8]? {
+        guard let document = try? JSONValue(parsing: text), let all = document["Statement"] else { return nil }
+        func moved(_ field: JSONMember) -> JSONMember {
+            guard field.name == "Resource" || field.name == "NotResource" else { return field }
+            let resources = (field.value.texts ?? []).map { arn -> JSONValue in
+                guard arn.starts(with: PolicyQuestion.arn) else { return .string(String(decoding: arn, as: UTF8.self)) }
+                let rest = arn.dropFirst(PolicyQuestion.arn.count)
+                let name = rest.prefix { $0 != UInt8(ascii: "/") }
+                // A wildcard in the bucket's name also matches keys. In doubt, more is denied.
+                let star = UInt8(ascii: "*")
+                let isOpen = field.name == "Resource" ? name.contains(star) : name.last == star
+                let resource = PolicyQuestion.arn + bucket + (isOpen ? [star] : []) + rest.dropFirst(name.count)
+                return .string(String(decoding: resource, as: UTF8.self))
+            }
+            return JSONMember(field.name, .array(resources))
+        }
+        let statements = (all.array ?? [all]).map { $0.members ?? [] }
+            .filter { PolicyStatement.Members(members: $0)["Effect"] != "Allow" }.map {
+                JSONValue.object($0.map(moved))
+            }
+        let others = (document.members ?? []).filter { $0.name != "Statement" }
+        let result = storedText(JSONValue.object(others + [JSONMember("Statement", .array(statements))]).encoded)
+        return (try? BucketPolicy(stored: result, bucket: bucket)) == nil ? nil : result
+    }
 
     /// Why a stored policy would be refused today.
     package var problem: String? { document.problem }

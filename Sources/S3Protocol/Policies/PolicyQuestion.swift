@@ -37,10 +37,15 @@ package struct PolicyQuestion {
     package var ignoresKey: ((String) -> Bool)?
     /// For an action of MinIO's admin API. Only statements that name `admin:` actions apply, whatever their resources.
     package var isAdminAction = false
+    /// Further names of the bucket, by which a `Deny` with `Resource` applies too.
+    package var formerNames: [[UInt8]] = []
     /// For the caller's own policies: what their credentials say about claims. `nil`: `values` has them.
     var claims: Session.Claims?
     /// Whether an `Allow` for everybody does not apply.
     var skipsPublicGrants = false
+
+    /// Of actions that only a pattern with this prefix allows. What denies their name after `s3:` denies them too.
+    package static let privilegedPrefix = "ringfort:"
 
     /// What all resources of S3 begin with.
     static let arn = Array("arn:aws:s3:::".utf8)
@@ -152,7 +157,8 @@ struct PolicyStatement: Sendable {
             guard let texts = given.texts, !texts.isEmpty else {
                 throw BucketPolicy.malformed("\(name) must be a string or a list of one or more strings")
             }
-            return Patterns(texts.flatMap(spellings), isInverse: plain == nil, allowsClaims: allowsClaims && name == "Resource")
+            return Patterns(
+                texts.flatMap(spellings), isInverse: plain == nil, allowsClaims: allowsClaims && name == "Resource")
         }
         switch members["Effect"] {
         case .string("Allow"): isDenial = false
@@ -180,6 +186,9 @@ struct PolicyStatement: Sendable {
         if let alias = question.alias, actions.patterns.contains(where: { $0.elementsEqual(alias.rawValue.utf8) }) {
             outcome = PolicyOutcome(!actions.isInverse)
         }
+        if question.action.starts(with: PolicyQuestion.privilegedPrefix.utf8) {
+            outcome = applies(toPrivileged: question.action, context)
+        }
         // The action that a misspelled `NotAction` was meant to exclude could be this one.
         if actions.isInverse, unknownAction != nil { outcome.mustHold = false }
         if question.isAdminAction {
@@ -187,7 +196,13 @@ struct PolicyStatement: Sendable {
             let namesAdmin = actions.patterns.contains { $0.starts(with: "admin:".utf8) }
             guard namesAdmin, !actions.isInverse else { return PolicyOutcome(false) }
         } else if outcome.mayHold {
-            outcome.require(resources.match(question.resource, context))
+            var match = resources.match(question.resource, context)
+            for name in question.formerNames where isDenial && !resources.isInverse && !match.holds {
+                let key = question.resource.drop { $0 != UInt8(ascii: "/") }
+                let former = resources.match(PolicyQuestion.arn + name + key, context)
+                if former.mayHold { match = former }
+            }
+            outcome.require(match)
         }
         for condition in conditions where outcome.mayHold {
             if question.ignoresKey?(condition.key) == true {
@@ -209,6 +224,17 @@ struct PolicyStatement: Sendable {
             outcome.require(condition.outcome(context))
         }
         return outcome
+    }
+
+    private func applies(toPrivileged action: [UInt8], _ context: PolicyContext) -> PolicyOutcome {
+        let prefix = PolicyQuestion.privilegedPrefix.utf8
+        guard isDenial else {
+            let isNamed = actions.patterns.contains { $0.starts(with: prefix) && Wildcards.match($0, action) }
+            return PolicyOutcome(isNamed && !actions.isInverse)
+        }
+        let own = actions.match(action, context)
+        return own.holds || actions.isInverse
+            ? own : actions.match(Array("s3:".utf8) + action.dropFirst(prefix.count), context)
     }
 
     /// The claims that its conditions and variables name.

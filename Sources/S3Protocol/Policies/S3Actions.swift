@@ -17,7 +17,7 @@ enum S3Actions {
     private static let others = [
         "AbortMultipartUpload", "AllowVendedLogDeliveryForResource", "BypassGovernanceRetention", "CreateBucket",
         "DeleteBucket", "DeleteBucketPolicy", "DeleteBucketWebsite", "DeleteObject", "DeleteObjectTagging",
-        "DescribeJob",
+        "DescribeJob", "CreateBucketSnapshot",
         "DeleteObjectVersion", "DeleteObjectVersionTagging", "GetBucketLocation", "GetBucketPolicyStatus",
         "GetDataAccess", "GetObjectAttributes", "GetObjectTorrent", "GetObjectVersion", "GetObjectVersionAttributes",
         "GetObjectVersionForReplication", "GetObjectVersionTorrent", "InitiateReplication", "ListAllMyBuckets",
@@ -31,7 +31,9 @@ enum S3Actions {
         "ForceDeleteBucket", "GetBucketQOS", "PutBucketQOS", "PutObjectFanOut", "ResetBucketReplicationState",
     ]
     private static let names = Set<[UInt8]>(
-        (settings.flatMap { (name: String) in ["Get" + name, "Put" + name] } + others + ofMinIO).map { Array("s3:\($0)".utf8).lowercased })
+        (settings.flatMap { (name: String) in ["Get" + name, "Put" + name] } + others + ofMinIO).map {
+            Array("s3:\($0)".utf8).lowercased
+        })
 
     /// Of these there is nothing here, so that a slip in one of their many actions does no harm.
     private static let absentSubjects = [

@@ -8,6 +8,8 @@ package import StorageWire
 package struct BucketSnapshots {
     let loop: ProxyLoop
     let table: TableTarget
+    /// The counts for a new snapshot, where the bucket's own sums lack those of its base.
+    var counted: TableState?
 
     /// Object lock has the same limit.
     private static let maxLockSeconds: Int64 = 36_500 * 86_400

@@ -13,6 +13,8 @@ package struct AccessAction: Sendable {
         case owner(or: AccessControlList.Permission? = nil)
         /// The account's owners, the object's, and who has that permission in the object's S3 ACL.
         case objectOwner(or: AccessControlList.Permission)
+        /// For a snapshot: who acts as the account's owner, or has signed with one of the owner's link keys.
+        case history
         /// For what comes with another action: whoever has not needed a policy for that one.
         case accompanying
         /// Only a `Deny` refuses it.
@@ -42,6 +44,10 @@ package struct AccessAction: Sendable {
     private(set) var repairsPolicy = false
     /// Whether a refusal can turn into a listing of some buckets; see `AccountPermit.isFiltered`.
     private(set) var acceptsFilter = false
+    /// Whether its name begins with `ringfort:`. Only a user's own policy allows that, and only by this prefix.
+    private(set) var isPrivileged = false
+    /// Whether the bucket's policy does not bind those who may restore a snapshot. It may be an attacker's.
+    private(set) var outlastsPolicy = false
     private(set) var alias: PolicyQuestion.Alias?
     private(set) var substitute: PolicyQuestion.Substitute?
 
@@ -50,6 +56,9 @@ package struct AccessAction: Sendable {
         self.rule = rule
         self.effect = effect
     }
+
+    /// Whether, on a bucket, it lists objects, versions or uploads.
+    var showsKeys: Bool { effect == .read || name?.description.hasPrefix("ListBucket") == true }
 
     private func with(_ flag: WritableKeyPath<Self, Bool>) -> Self {
         var action = self
@@ -168,6 +177,26 @@ extension AccessAction {
     /// To name a bucket of one's own account as the destination of a replication rule.
     package static let replicateInto = Self("PutObject", .anyone)
     package static let getAcceleration = read("GetAccelerateConfiguration")
+}
+
+// MARK: - Snapshots
+
+extension AccessAction {
+    package static let listSnapshots = listVersions.with(\.outlastsPolicy)
+    package static let createSnapshot = administer("CreateBucketSnapshot")
+    package static let lockSnapshot = privileged("LockSnapshot")
+    package static let deleteSnapshot = privileged("DeleteSnapshot")
+    package static let forkBucket = privileged("ForkBucket")
+    /// `BucketPermit.snapshot(named:)` then applies a policy that is older than the snapshot.
+    package static let restoreSnapshot = privileged("RestoreSnapshot", .restore).with(\.outlastsPolicy)
+    static let restoreSnapshotUnderPolicy = privileged("RestoreSnapshot").with(\.repairsPolicy)
+    // What a request to a snapshot needs besides its own action.
+    static let readSnapshot = Self("GetObjectVersion", .history)
+    static let listSnapshot = Self("ListBucketVersions", .history)
+
+    private static func privileged(_ name: StaticString, _ effect: Effect = .none) -> Self {
+        Self(name, .owner(), effect).with(\.isPrivileged)
+    }
 }
 
 // MARK: - Objects

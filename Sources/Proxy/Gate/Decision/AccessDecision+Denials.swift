@@ -74,6 +74,7 @@ extension AccessDecision {
             case .version(let id): [(name + "Version", id)]
             }
         }
+        if access.action.rule == .history { return [("GetObjectVersion", versioned("").last?.version)] }
         return switch access.action.effect {
         case .read, .none: versioned("GetObject")
         case .delete: versioned("DeleteObject")

@@ -18,10 +18,12 @@ extension AccessDecision {
         let conditions = try storedConditions(access, name, bucket, requester, facts)
         func question(by principal: PolicyCaller?) -> PolicyQuestion {
             let resource = (access.bucket ?? []) + (access.key.map { [UInt8(ascii: "/")] + $0 } ?? [])
-            var question = PolicyQuestion(action: "s3:" + name, resource: resource, caller: principal) { key in
+            let action = (access.action.isPrivileged ? PolicyQuestion.privilegedPrefix : "s3:") + name
+            var question = PolicyQuestion(action: action, resource: resource, caller: principal) { key in
                 conditions(key) ?? context.conditionValues(key, action: name, by: principal)
             }
             question.budget = context.matchBudget
+            if requester.policies != nil { question.formerNames = bucket?.head.formerNames(for: name) ?? [] }
             question.alias = access.action.alias
             question.substitute = access.action.substitute
             return question
@@ -29,7 +31,8 @@ extension AccessDecision {
         guard !access.action.precedesBucket else {
             return requester.policies?.judge(question(by: requester.principal)) ?? .silent
         }
-        let verdict = combine(question, name, access.account, bucket, requester)
+        let skipsBucket = access.action.outlastsPolicy && (access.action.isPrivileged || requester.owns(access.account))
+        let verdict = combine(question, name, access.account, skipsBucket ? nil : bucket, requester)
         let isRepair =
             access.action.repairsPolicy && requester.policies == nil && requester.owns(access.account)
             && bucket?.head.item(S3Item.policyBindsOwner) == nil
@@ -84,6 +87,7 @@ extension AccessDecision {
         // A user has what others grant to their account only if that account lets them have it.
         if own == .allowed, let home = principal?.home { principal?.accounts.append(home) }
         var ofBucket = question(principal)
+        ofBucket.formerNames = []
         ofBucket.isByOwner = bucket?.policy?.problem != nil && requester.owns(account)
         let verdict = bucket?.policy?.judge(ofBucket, asMinIO: bucket?.dialect != .amazon) ?? .silent
         if verdict == .allowed, !isOwnAccount {

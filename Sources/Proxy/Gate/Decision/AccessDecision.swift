@@ -85,6 +85,9 @@ enum AccessDecision {
         case .owner(let permission):
             if let owner { return owner }
             return try bucketGrants(permission) ? Grant() : nil
+        case .history:
+            let grant = try applyACLs(.read, access, context, facts)
+            return grant?.isOwner == true || context.requester.pass != nil ? grant : nil
         case .objectOwner(let permission): return owner ?? Grant(objectMustGrant: permission)
         case .accompanying: return owner ?? (access.accompaniesPolicy ? nil : Grant())
         case .anyone: return owner ?? Grant()

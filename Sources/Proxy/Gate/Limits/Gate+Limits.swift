@@ -20,7 +20,9 @@ extension Gate {
             // The owner's limit spares requests about the bucket itself, so that the owner can always change it.
             let ownersLimit = endpoint.object == nil ? nil : request.bucket?.trafficLimit
             let user = TrafficMeter.ofUser(of: request, in: account)
-            let place = TrafficMeter.of(account, endpoint.container, ownersLimit: ownersLimit, for: request)
+            // Its snapshots count as the bucket.
+            let name = request.bucket?.head.container ?? endpoint.container
+            let place = TrafficMeter.of(account, name, ownersLimit: ownersLimit, for: request)
             let isCertain = request.grant?.isUnconditional ?? false
             try await RequestThrottle.admit(
                 request, for: isCertain ? user + place : user, unconfirmed: isCertain ? [] : place)

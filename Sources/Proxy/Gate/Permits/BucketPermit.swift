@@ -26,11 +26,15 @@ package struct BucketPermit {
         self.grant = grant
         self.facts = facts
         self.isAccountCertain = isAccountCertain
-        table = TableTarget(cluster: request.loop.cluster, account: access.account, container: access.bucket ?? [])
+        if let facts, facts.isSnapshot { self.access.bucket = facts.head.container }
+        table = TableTarget(cluster: request.loop.cluster, account: access.account, container: self.access.bucket ?? [])
+            .at(snapshot: facts?.view?.number)
     }
 
     var loop: ProxyLoop { request.loop }
+    var action: AccessAction { access.action }
     package var account: [UInt8] { table.account }
+    /// For a snapshot, that of the live bucket.
     package var name: [UInt8] { table.container }
     /// Whether the requester acts as the account's owner, or a policy has allowed the action.
     package var isOwner: Bool { grant.isOwner }
@@ -66,8 +70,15 @@ package struct BucketPermit {
             throw RecoveryMark.refusal
         }
         if !request.isRead, state.isLive, TransferMark(of: state.head) != nil { throw TransferMark.refusal }
+        if state.isLive, state.head?.isRetired == true {
+            guard access.action.effect == .create else { throw OperationError(.notFound) }
+            throw OperationError(.conflict, "A deleted bucket of this name is still being copied into its forks.")
+        }
         guard access.defersDenials, state.isLive || access.action.effect == .create else { return }
         try refuseIfDenied(access.action, state.isLive ? state.head : nil, conditions: conditions)
+        if table.snapshot != nil, access.action.showsKeys {
+            try refuseIfDenied(.listSnapshot, state.head, conditions: conditions)
+        }
     }
 
     // MARK: Reading
@@ -100,7 +111,7 @@ package struct BucketPermit {
     package func listUnqueued(_ query: ListTable) async throws -> ListingPage {
         let acceptsMinority = loop.cluster.acceptsMinority
         return try confirmed(
-            try await loop.replicas.list(table, query, acceptsMinority: acceptsMinority, sharded: shardedHead))
+            try await loop.listings.list(table, query, acceptsMinority: acceptsMinority, sharded: shardedHead))
     }
 
     /// A listing of the Swift API shows the container's metadata, so it needs the current head.
@@ -124,7 +135,9 @@ package struct BucketPermit {
     package func recount(_ state: TableState) async throws -> TableState { try await request.recount(table, state) }
 
     /// Has the response of the Swift API use the container's settings, such as those for CORS.
-    package func useSettings(of head: TableHead) { request.bucket = ContainerFacts(of: table.hash, head: head) }
+    package func useSettings(of head: TableHead) {
+        if table.snapshot == nil { request.bucket = ContainerFacts(of: table.hash, head: head) }
+    }
 
     /// Whether any object, version or multipart upload has a key that begins with a slash.
     package func hasKeysWithLeadingSlash() async throws -> Bool { try await loop.hasKeysWithLeadingSlash(in: table) }
@@ -191,6 +204,7 @@ package struct BucketPermit {
     {
         // Of the path, the gate has taken the turn already.
         if !access.defersDenials { try await request.gate.waitForTurn(.containers(of: account)) }
+        if !state.isLive { try await requireOrdinaryName() }
         request.audit.note(changes: metadata, bucket: name)
         let isNew = try await ContainerCreation(request, table).create(policy: policy, metadata: metadata, after: state)
         if isNew { publish(.bucketCreation) }

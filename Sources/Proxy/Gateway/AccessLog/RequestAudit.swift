@@ -119,10 +119,11 @@ package struct RequestAudit {
         record.operatorToken = request.head.string(AuditOperator.header)
         record.sender = payer
         record.wasAdmitted = request.isAuditAdmitted
+        let view = request.bucket.flatMap { bucket in bucket.view.map { SnapshotName.join(bucket.head.container, $0) } }
         switch request.endpoint {
         case .object(let account, let container, let object):
-            record.name(container + [UInt8(ascii: "/")] + object, in: account)
-        case .container(let account, let container): record.name(container, in: account)
+            record.name((view ?? container) + [UInt8(ascii: "/")] + object, in: account)
+        case .container(let account, let container): record.name(view ?? container, in: account)
         case .account(let account): record.name(account, in: account)
         case .info, .healthcheck, .auth: break
         }

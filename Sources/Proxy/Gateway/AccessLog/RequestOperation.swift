@@ -81,6 +81,12 @@ package struct RequestOperation: Hashable {
         case (.get, "versions"): "ListObjectVersions"
         case (.get, "uploads"): "ListMultipartUploads"
         case (.get, "events"): "ListenBucketNotification"
+        case (.get, "snapshots"): "ListBucketSnapshots"
+        case (.put, "snapshots"): "CreateBucketSnapshot"
+        case (.post, "snapshots"): "LockBucketSnapshot"
+        case (.delete, "snapshots"): "DeleteBucketSnapshot"
+        case (.get, "snapshot-diff"): "DiffBucketSnapshot"
+        case (.post, "snapshot-restore"): "RestoreBucketSnapshot"
         default: operation(on: Self.bucketSubresources)
         }
     }

@@ -36,6 +36,11 @@ package struct FoundObject {
         SegmentRetention.Source(place: stored.target, copies: head.segmentCopies)
     }
 
+    /// Where a segment is that its manifest names.
+    package func place(of segment: ObjectName) -> ObjectName {
+        permit.bucket.place(of: segment, namedAt: stored.reply.dataTimestamp)
+    }
+
     /// Resolves a manifest, checks the client's key and unlocks the body.
     ///
     /// - Parameter wantsManifest: overrides the option.
@@ -167,8 +172,9 @@ package struct FoundObject {
         guard names.count == 2 else { throw OperationError(.conflict) }
         let prefix = Array(names[1])
         let action: AccessAction = request.call.api == .swift ? .listBucket : .listSegments
+        let container = place(of: ObjectName(account: head.account, container: Array(names[0]), object: [])).container
         let table = try await request.gate.permit(
-            action, onBucket: Array(names[0]), in: head.account, conditions: ["s3:prefix": prefix]
+            action, onBucket: container, in: head.account, conditions: ["s3:prefix": prefix]
         ).table
         let page = try await ListedSegments.list(loop, table, prefix: prefix)
         guard let sum = ListedSegments.sum(page) else { throw OperationError(.unavailable) }

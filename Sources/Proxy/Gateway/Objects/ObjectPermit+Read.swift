@@ -51,7 +51,7 @@ extension ObjectPermit {
         guard !head.isPlain, head.currentVersion != nil || head.link != nil && !options.wantsLink else {
             return try FoundObject(self, options, stored)
         }
-        let locator = request.gate.locator(opensExpired: opensExpired)
+        let locator = locator(forLinksOf: stored)
         var read = LinkedRead(
             loop, locator, wantsBody: options.readsBody, newest: options.wantsNewest,
             walk: LinkWalk(stopsAtLinks: options.wantsLink), client: request)
@@ -72,6 +72,16 @@ extension ObjectPermit {
         case .failure(let error) where error.kind == .notFound:
             throw options.isSubjectOfResponse ? Preconditions(request.head).missingError : OperationError(.notFound)
         case .failure(let error): throw error
+        }
+    }
+
+    /// For the segments or the target of an object that this permit has opened.
+    func locator(forLinksOf holder: OpenRecord) -> ObjectLocator {
+        let locator = request.gate.locator(opensExpired: opensExpired)
+        guard bucket.history != nil else { return locator }
+        let written = holder.reply.dataTimestamp
+        return ObjectLocator(opensExpired: opensExpired) { [bucket] name async throws(OperationError) in
+            try await locator.locate(bucket.place(of: name, namedAt: written))
         }
     }
 }

@@ -57,7 +57,9 @@ struct PolicyDenials {
             }
             question.budget = budget
             question.ignoresKey = ignoresKey
+            if subject.policies != nil { question.formerNames = head?.formerNames(for: action) ?? [] }
             if subject.hasUnreadablePolicy || subject.policies?.judge(question) == .denied { return true }
+            question.formerNames = []
             question.isByOwner = subject.caller?.accounts.contains(account) ?? false
             return policy?.judge(question) == .denied
         }

@@ -67,8 +67,12 @@ package enum BucketBase: Equatable, Sendable {
 extension TableHead {
     static let ancestorsName = Array("s3-ancestors".utf8)
 
+    package var isFork: Bool { storedItem(Self.ancestorsName) != nil }
+
     /// The buckets that a fork descends from, its parent first. It keeps their names after its fill.
-    var ancestors: [[UInt8]] { storedItem(Self.ancestorsName)?.split(separator: UInt8(ascii: "/")).map(Array.init) ?? [] }
+    var ancestors: [[UInt8]] {
+        storedItem(Self.ancestorsName)?.split(separator: UInt8(ascii: "/")).map(Array.init) ?? []
+    }
 
     /// A base that cannot be decoded counts as a foreign one that nobody serves, so its bucket fails with 503.
     package var base: BucketBase? {

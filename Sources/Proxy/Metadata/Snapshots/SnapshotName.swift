@@ -1,5 +1,5 @@
 import Access
-import StorageWire
+package import StorageWire
 
 /// The names of snapshots, and of the read-only buckets that show them: `BUCKET--at-NAME`.
 ///
@@ -53,10 +53,12 @@ package enum SnapshotName {
         bucket + separator + snapshot.name.utf8
     }
 
+    static func join(_ bucket: [UInt8], number: UInt64) -> [UInt8] { bucket + separator + "-\(number)".utf8 }
+
     /// The name to give to clients.
     package static func address(of snapshot: Snapshot, in bucket: [UInt8]) -> [UInt8] {
         let full = join(bucket, snapshot)
-        return full.count <= maxBucketLength ? full : stem(of: bucket) + separator + "-\(snapshot.number)".utf8
+        return full.count <= maxBucketLength ? full : join(stem(of: bucket), number: snapshot.number)
     }
 
     static func stem(of bucket: [UInt8]) -> [UInt8] {
@@ -75,7 +77,9 @@ package enum SnapshotName {
 
 extension Snapshot {
     /// Its id in Tigris's API: nanoseconds since 1970. No two of a bucket have the same.
-    package var version: String { "\(time.ticks)0000" }
+    package var version: String { Self.version(at: time) }
+
+    package static func version(at time: Timestamp) -> String { "\(time.ticks)0000" }
 }
 
 extension SnapshotCatalog {

@@ -11,9 +11,16 @@ extension S3Buckets {
         try await checkName(permit)
         let bucket = try await NewBucket(S3Document(of: request).xml(), permit)
         try await permit.require(bucket.actions)
+        let parent = try await TigrisHeaders.parent(of: permit)
+        let forkItems = parent == nil ? [] : try bucket.itemsOfFork()
         try await claimName(permit)
         let state = try await permit.readState()
-        if state.isLive {
+        if let parent {
+            let isNew = try await S3Snapshots.translatingErrors {
+                try await permit.createFork(of: parent.permit, snapshot: parent.snapshot, metadata: forkItems)
+            }
+            guard isNew else { throw S3Error(.bucketAlreadyOwnedByYou) }
+        } else if state.isLive {
             guard state.head?.dialect.ignoresACLs != true else { throw S3Error(.bucketAlreadyOwnedByYou) }
             try bucket.checkMatches(state.head)
         } else {
@@ -28,6 +35,12 @@ extension S3Buckets {
         let name = permit.name
         let details = [S3Error.Detail("BucketName", name)]
         guard S3BucketName.isValid(name) else { throw S3Error(.invalidBucketName, details: details) }
+        if SnapshotName.split(name) != nil, try await permit.request.gate.container(name, in: permit.account) == nil {
+            do { try await permit.requireOrdinaryName() } catch let error as OperationError where error.kind == .invalid
+            {
+                throw S3Error(.invalidBucketName, String(decoding: error.text ?? [], as: UTF8.self), details: details)
+            }
+        }
         // The clients of a bucket that is migrated know it by this name.
         guard !permit.request.isCopyFromOtherStore else { return }
         guard !S3Address.isReserved(name) else { throw S3Error(.invalidBucketName, details: details) }
@@ -99,6 +112,15 @@ private struct NewBucket {
     var actions: [AccessAction] {
         let isPrivate = (acl == nil || acl == privateACL) && !enablesACLs
         return (isPrivate ? [] : [.createBucketWithACL]) + (hasLock ? [.createBucketWithLock] : [])
+    }
+
+    /// A fork has all other settings from its parent.
+    func itemsOfFork() throws(S3Error) -> [ObjectHead.Header] {
+        guard acl ?? privateACL == privateACL, !hasLock, ownership ?? .bucketOwnerEnforced == .bucketOwnerEnforced
+        else {
+            throw S3Error(.invalidArgument, "A fork starts without ACLs and object lock. Set them afterwards.")
+        }
+        return metadata.filter { $0.name == S3Item.tags || $0.name == S3Item.region }
     }
 
     /// A bucket that its owner creates again stays as it is, so it has to have these settings already.

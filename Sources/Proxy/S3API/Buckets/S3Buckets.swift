@@ -82,6 +82,7 @@ enum S3Buckets {
         var headers = request.headers()
         headers.append("x-amz-bucket-region", bytes: bucket.head.region)
         headers.append("Content-Type", "application/xml")
+        TigrisHeaders.describe(bucket, in: &headers, request)
         return ProxyResponse(.ok, headers)
     }
 
@@ -102,7 +103,7 @@ enum S3Buckets {
     /// DeleteBucket.
     static func delete(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         do { try await permit.delete() } catch let error as OperationError where error.kind == .conflict {
-            throw S3Error(.bucketNotEmpty)
+            throw S3Error(.bucketNotEmpty, error.text.map { String(decoding: $0, as: UTF8.self) })
         }
         try await permit.index.release(permit.name, of: permit.account)
         return request.response(.noContent)

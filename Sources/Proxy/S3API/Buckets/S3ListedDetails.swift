@@ -28,7 +28,7 @@ struct S3ListedDetails {
             try request.checkConnected()
             let (row, version) = rows[index]
             let key = VersionName.decode(row)?.object ?? row
-            let name = ObjectName(account: bucket.account, container: bucket.name, object: key)
+            let name = ObjectName(account: bucket.account, container: bucket.facts?.address ?? bucket.name, object: key)
             do {
                 bucket.renewMatchBudget()
                 let permit = try await request.gate.permit(.getObject, on: name, version: version)

@@ -31,7 +31,7 @@ extension S3Listings {
 
         let isTruncated = items.count > query.limit && query.limit > 0
         var xml = XMLWriter("ListVersionsResult", capacity: 1024 + items.count * 400)
-        xml.add("Name", permit.name)
+        xml.add("Name", request.s3.address.bucket ?? permit.name)
         xml.add("Prefix", query.encoding(query.prefix))
         xml.add("KeyMarker", query.encoding(parameters.value(of: "key-marker") ?? []))
         xml.add("VersionIdMarker", parameters.value(of: "version-id-marker") ?? [])

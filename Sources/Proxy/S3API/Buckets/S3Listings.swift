@@ -27,7 +27,7 @@ enum S3Listings {
 
         let encoding = query.encoding
         var xml = XMLWriter("ListBucketResult", capacity: 1024 + page.encodedEntries.readableBytes * 4)
-        xml.add("Name", permit.name)
+        xml.add("Name", request.s3.address.bucket ?? permit.name)
         xml.add("Prefix", encoding(query.prefix))
         xml.add("MaxKeys", query.limit)
         if !query.delimiter.isEmpty { xml.add("Delimiter", encoding(query.delimiter)) }

@@ -62,14 +62,14 @@ extension CopySource {
 
     /// Finds the source if the requester may read it, behind its pointer and its symlinks.
     func find(_ request: ProxyRequest, _ options: ReadOptions) async throws -> FoundObject {
-        guard let facts = try await request.gate.bucket(named: bucket) else {
+        guard let facts = try await request.gate.bucketOrSnapshot(named: bucket) else {
             throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", bucket)])
         }
         let found = facts.head
         let expected = request.head.value(of: "x-amz-source-expected-bucket-owner")
         guard expected == nil || expected == found.account else { throw S3Error(.accessDenied) }
         let name = ObjectName(
-            account: found.account, container: found.container, object: try found.dialect.requireKey(key))
+            account: found.account, container: facts.address, object: try found.dialect.requireKey(key))
         let resolved = try await version?.resolved(for: name.object, in: facts, request)
         let isInvalid = version != nil && resolved == nil
         let permit = try await request.gate.permit(

@@ -52,7 +52,10 @@ struct RequestedACL {
             }
             list = try AccessControlList(canned: canned, owner: owner, bucketOwner: bucketOwner)
             // That one means the same as "private", and clients send it to be safe.
-            guard bucket?.ownership != .bucketOwnerEnforced || canned.equals("bucket-owner-full-control") else {
+            // A fork has that ownership unasked, so clients that always send "private" work there too.
+            let isHarmless =
+                canned.equals("bucket-owner-full-control") || canned.equals("private") && bucket?.isFork == true
+            guard bucket?.ownership != .bucketOwnerEnforced || isHarmless else {
                 throw S3Error(.accessControlListNotSupported)
             }
         }

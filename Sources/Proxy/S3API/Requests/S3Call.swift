@@ -84,7 +84,7 @@ final class S3Call: APICall {
         case .refuse(let error):
             // A web page can read the error, and so renew an expired URL, only with the bucket's CORS headers.
             if request.head.contains(.origin), let name = address.bucket {
-                bucketForCORS = try? await request.gate.bucket(named: name)
+                bucketForCORS = try? await request.gate.bucketOrSnapshot(named: name)
             }
             throw error
         }
@@ -156,7 +156,7 @@ final class S3Call: APICall {
                 return S3Error(.noSuchKey, details: [S3Error.Detail("Key", key)])
             }
             return S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", address.bucket ?? [])])
-        case .methodNotAllowed: return S3Error(.methodNotAllowed)
+        case .methodNotAllowed: return S3Error(.methodNotAllowed, message)
         case .conflict: return S3Error(.operationAborted, message)
         case .lengthRequired: return S3Error(.missingContentLength)
         case .preconditionFailed: return S3Error(.preconditionFailed)
@@ -193,7 +193,9 @@ final class S3Call: APICall {
     func failedSignIn(of request: ProxyRequest, status: UInt16) -> FailedSignIn? { failedSignIn }
 
     func changesConfiguration(_ request: ProxyRequest) -> Bool {
-        address.bucket != nil && address.key == nil && (request.head.method == .put || request.head.method == .delete)
+        guard address.bucket != nil, address.key == nil else { return false }
+        guard request.head.method == .post else { return request.head.method == .put || request.head.method == .delete }
+        return S3Route.subresource(in: parameters)?.description.hasPrefix("snapshot") ?? false
     }
 
     func complete(_ record: inout AuditRecord, of request: ProxyRequest) {

@@ -85,6 +85,10 @@ package final class S3Entry {
                 }
             }
             head = try effectiveHead(of: head, call.parameters, requester.signature)
+            if call.address.bucket == nil, head.method == .get, let name = head.value(of: TigrisHeaders.snapshot) {
+                guard S3BucketName.isValid(name) else { throw S3Error(.invalidBucketName) }
+                call.address.bucket = name
+            }
             let route = try S3Route.find(head, call.address, call.parameters)
             call.headerGroups = try S3Inputs.check(head, call.parameters, of: route.inputs)
             call.task = .route(route)

@@ -24,6 +24,7 @@ enum S3Inputs {
                 "lifecycle", "location", "logging", "notification", "object-lock", "ownershipControls", "policy",
                 "policyStatus", "publicAccessBlock", "replication", "requestPayment", "retention", "tagging",
                 "uploadId", "uploads", "versioning", "versions", "website", "ringfort-dialect", "ringfort-replica",
+                "snapshots",
             ]),
 
         Row(
@@ -147,6 +148,7 @@ enum S3Inputs {
             } else if name.hasPrefixIgnoringCase("x-amz-object-lock-") {
                 groups.hasLock = true
             } else if !name.hasPrefixIgnoringCase("x-amz-if-") {
+                if name.equalsIgnoringCase(TigrisHeaders.version) { groups.namesSnapshot = true }
                 return
             }
             if !knownHeaders.contains(where: { name.equalsIgnoringCase($0) }) {
@@ -271,5 +273,6 @@ extension S3Inputs {
     struct HeaderGroups: Equatable {
         var hasEncryption = true
         var hasLock = true
+        var namesSnapshot = false
     }
 }

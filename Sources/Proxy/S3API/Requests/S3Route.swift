@@ -73,7 +73,8 @@ final class S3Route: Sendable {
         if head.method == .options, address.bucket != nil { return preflight }
         // For an object, `events` is a parameter like any other.
         let listens = address.key == nil && head.method == .get && parameters.contains("events")
-        let name = subresource?.description ?? (listens ? "events" : nil)
+        let isTigris = address.key == nil && TigrisHeaders.meansSnapshots(head)
+        let name = subresource?.description ?? (listens ? "events" : isTigris ? "snapshots" : nil)
         let isCopy = hasSource && address.key != nil && (name == nil || name == "uploadId")
         let routes = address.bucket == nil ? serviceRoutes : address.key == nil ? bucketRoutes : objectRoutes
         if let route = routes.first(where: {
@@ -140,8 +141,9 @@ final class S3Route: Sendable {
     private func enterBucket(_ request: ProxyRequest, _ call: S3Call) async throws -> ContainerFacts {
         let name = call.address.bucket ?? []
         var found = request.gate.cachedBucket(named: name)
-        if found == nil { found = try await request.gate.bucket(named: name) }
-        guard let bucket = found else { throw OperationError(.notFound) }
+        if found == nil { found = try await request.gate.bucketOrSnapshot(named: name) }
+        guard var bucket = found else { throw OperationError(.notFound) }
+        if call.headerGroups.namesSnapshot { bucket = try await TigrisHeaders.view(of: bucket, for: request) }
         call.bucketForCORS = bucket
         // Ahead of any decision, so that another site's replication waits, and takes no refusal for final.
         guard bucket.isOpen(toRecovery: request.requester.isRecovery) else {

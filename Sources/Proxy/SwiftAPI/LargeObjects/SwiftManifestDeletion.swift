@@ -80,7 +80,12 @@ enum SwiftManifestDeletion {
         guard let segments = LeftSegments.objects(in: Array(text.readableBytesView)) else {
             throw OperationError(StorageFailure(.corrupt, "a manifest can't be read"))
         }
-        return (text, segments)
+        // Nor may a fork delete what its parent has.
+        let isInherited = segments.contains {
+            let name = ObjectName(account: object.head.account, container: $0.container, object: $0.object)
+            return object.place(of: name) != name
+        }
+        return isInherited ? nil : (text, segments)
     }
 
     // MARK: With `async=yes`

@@ -57,7 +57,7 @@ private struct SitePages {
         guard let site = Site(container.head) else { return nil }
         self.site = site
         account = container.head.account
-        self.container = container.head.container
+        self.container = container.address
         self.request = request
     }
 

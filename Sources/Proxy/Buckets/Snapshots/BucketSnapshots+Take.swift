@@ -1,0 +1,138 @@
+import Daemon
+import NIOCore
+import StorageWire
+
+/// The cut: devices first refuse writes of the present epoch, and only then does the next epoch begin.
+extension BucketSnapshots {
+    /// Other cuts have come in between so often.
+    private static let maxCuts = 12
+
+    /// Takes a snapshot. Fails with `conflict` if its name is taken, or a limit is reached.
+    ///
+    /// - Parameters:
+    ///   - name: `nil` for the time.
+    ///   - renames: whether a name that is taken gets a number appended.
+    ///   - spared: the number of a snapshot that must not make room for that of a restore.
+    package func take(
+        name: String? = nil, origin: Snapshot.Origin = .user, lockedUntil: Int64? = nil, renames: Bool = false,
+        sparing spared: UInt64? = nil
+    ) async throws(OperationError) -> Snapshot {
+        guard name.map(SnapshotName.isValid) ?? true else { throw OperationError(.invalid, SnapshotName.rule) }
+        if case .schedule(let id) = origin, !(1...SnapshotCatalog.maxScheduleLength ~= id.utf8.count) {
+            throw OperationError(.invalid, "A schedule's id has 1 to \(SnapshotCatalog.maxScheduleLength) bytes.")
+        }
+        if let lockedUntil { try checkLock(lockedUntil) }
+        return try await cut(origin) { snapshot, catalog throws(OperationError) in
+            snapshot.lockedUntil = lockedUntil
+            snapshot.name = name ?? SnapshotName.text(ofSecond: snapshot.time.seconds)
+            if catalog.snapshot(named: snapshot.name) != nil, renames || name == nil {
+                let suffix = "-\(snapshot.number)"
+                let room = SnapshotName.maxLength - suffix.utf8.count
+                snapshot.name = SnapshotName.closest(to: snapshot.name.utf8, maxLength: room) + suffix
+            }
+            guard catalog.snapshot(named: snapshot.name) == nil else {
+                throw OperationError(.conflict, "The bucket already has a snapshot named \(snapshot.name).")
+            }
+            let ofRestores = catalog.visible.filter { $0.origin == .restore }
+            if origin == .restore, ofRestores.count >= SnapshotCatalog.maxRestoreSnapshots,
+                let oldest = ofRestores.first(where: { $0.number != spared }),
+                let index = catalog.index(of: oldest.name)
+            {
+                catalog.snapshots[index].isReleased = true
+            }
+        }
+    }
+
+    typealias Completion = (inout Snapshot, inout SnapshotCatalog) throws(OperationError) -> Void
+
+    /// - Parameter complete: names the snapshot, or refuses it. It is tried before writers have to wait.
+    func cut(_ origin: Snapshot.Origin, _ complete: Completion) async throws(OperationError) -> Snapshot {
+        for _ in 0..<Self.maxCuts {
+            let state = try await BucketClosure(loop, table).awaitEnd()
+            guard state.isLive, let head = state.head, !head.isRetired else { throw OperationError(.notFound) }
+            try await requireSupport(head, origin)
+            func adding(to catalog: SnapshotCatalog) throws(OperationError) -> SnapshotCatalog {
+                var catalog = catalog
+                let previous = Timestamp(ticks: (catalog.snapshots.last?.time.ticks ?? 0) + 1)
+                var snapshot = Snapshot(
+                    name: "", number: catalog.epoch, time: loop.timestamps.next(after: previous), origin: origin)
+                (snapshot.objects, snapshot.bytes) = ((counted ?? state).count, (counted ?? state).bytes)
+                try catalog.requireRoom(for: origin)
+                try complete(&snapshot, &catalog)
+                catalog.snapshots.append(snapshot)
+                catalog.epoch += 1
+                return catalog
+            }
+            _ = try adding(to: head.snapshots)
+            if let snapshot = try await close(epoch: head.snapshots.epoch, of: head, adding) { return snapshot }
+            await loop.sleep(.milliseconds(Int64(1 + loop.timestamps.next().ticks % 50)))
+        }
+        throw OperationError(StorageFailure(.busy, "other snapshots kept coming in between"))
+    }
+
+    /// `nil` if somebody else has ended the epoch.
+    private func close(
+        epoch: UInt64, of bucket: TableHead, _ adding: (SnapshotCatalog) throws(OperationError) -> SnapshotCatalog
+    ) async throws(OperationError) -> Snapshot? {
+        let fence = try await fence(table, at: epoch + 1)
+        var proposed: [Timestamp] = []
+        var refusal: OperationError?
+        let decided = try await amend { catalog, head in
+            guard head.generation == bucket.generation, !catalog.isRetired else { throw OperationError(.notFound) }
+            // An earlier bucket of this name may have left a higher fence.
+            if catalog.epoch == epoch, fence == epoch + 1 {
+                do throws(OperationError) {
+                    catalog = try adding(catalog)
+                    proposed += catalog.snapshots.suffix(1).map(\.time)
+                } catch {
+                    refusal = error
+                }
+            }
+            catalog.epoch = max(catalog.epoch, fence)
+        }
+        guard let snapshot = decided.snapshot(number: epoch), proposed.contains(snapshot.time) else {
+            try refusal.check()
+            return nil
+        }
+        // A deletion that has closed the bucket meanwhile may not have seen the snapshot.
+        let state = try await BucketClosure(loop, table).awaitEnd()
+        guard state.isLive, state.head?.generation == bucket.generation, state.head?.isRetired == false else {
+            throw OperationError(.notFound)
+        }
+        return snapshot
+    }
+
+    /// Returns the highest fence that a device has for the bucket.
+    func fence(_ bucket: TableTarget, at epoch: UInt64) async throws(OperationError) -> UInt64 {
+        max(epoch, try await loop.replicas.fence(container: bucket.hash, at: epoch))
+    }
+
+    func requireUpgrade() throws(OperationError) {
+        guard loop.cluster.formats < .release1Point1 else { return }
+        throw OperationError(.conflict, "Snapshots and forks need `ringfort upgrade finish`.")
+    }
+
+    private func requireSupport(_ head: TableHead, _ origin: Snapshot.Origin) async throws(OperationError) {
+        try requireUpgrade()
+        guard !loop.cluster.isEventual(head.policy) else {
+            throw OperationError(.conflict, "A bucket with eventual consistency can't have snapshots or forks.")
+        }
+        guard TransferMark(of: head) == nil else { throw TransferMark.refusal }
+        guard origin != .restore, !head.snapshots.snapshots.isEmpty else { return }
+        let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: head.account))
+        try SnapshotSpace.refusal(of: head, account: account.head).check()
+    }
+}
+
+extension ContainerFacts {
+    package func canHaveSnapshots(in cluster: Cluster) -> Bool {
+        cluster.formats >= .release1Point1 && !cluster.isEventual(head.policy)
+    }
+
+    /// The containers that may have segments or old versions of its objects, which its snapshots do not include.
+    package var relatedContainers: [[UInt8]] {
+        let segments = SegmentEncryption.containers(of: head.container)
+        if case .archived(let name, _) = versioning { return segments + [name] }
+        return segments
+    }
+}

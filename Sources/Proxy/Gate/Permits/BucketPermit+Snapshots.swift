@@ -1,0 +1,100 @@
+import Access
+import Daemon
+import S3Protocol
+package import StorageWire
+
+/// Snapshots and forks for a request: `BucketSnapshots` with its rights, caches and audit log.
+extension BucketPermit {
+    private var snapshots: BucketSnapshots { BucketSnapshots(loop, table) }
+
+    /// The same with the counts that clients see of the bucket.
+    private func countedSnapshots() async throws -> BucketSnapshots {
+        var snapshots = snapshots
+        if facts?.base != nil { snapshots.counted = try await recount(readState()) }
+        return snapshots
+    }
+
+    /// The visible snapshot with this name or version, as the bucket has it now; `nil` if there is none.
+    package func snapshot(named name: String) async throws -> Snapshot? {
+        let head = try await readHead()
+        guard let snapshot = head.snapshots.snapshot(addressedAs: name) else { return nil }
+        guard action.effect == .restore else { return snapshot }
+        request.auditedChanges = "snapshot=\(snapshot.name)"
+        // A later policy may be part of the damage.
+        if head.metadata.contains(where: { $0.name == S3Item.policy && $0.timestamp <= snapshot.time }) {
+            try await require([.restoreSnapshotUnderPolicy])
+        }
+        return snapshot
+    }
+
+    /// See `BucketSnapshots.take`.
+    package func takeSnapshot(name: String?, schedule: String?, lockedUntil: Int64?, renames: Bool) async throws
+        -> Snapshot
+    {
+        // A schedule's new snapshots push its old ones out.
+        try await require((lockedUntil == nil ? [] : [.lockSnapshot]) + (schedule == nil ? [] : [.deleteSnapshot]))
+        let turn = try await takeTurn()
+        defer { withExtendedLifetime(turn) {} }
+        defer { request.gateway.facts.remove(table.hash) }
+        let origin = schedule.map { Snapshot.Origin.schedule($0) } ?? .user
+        let snapshots = try await countedSnapshots()
+        return noted(try await snapshots.take(name: name, origin: origin, lockedUntil: lockedUntil, renames: renames))
+    }
+
+    package func lockSnapshot(_ name: String, until: Int64) async throws -> Snapshot {
+        note(snapshot: name)
+        defer { request.gateway.facts.remove(table.hash) }
+        return noted(try await snapshots.lock(name, until: until))
+    }
+
+    package func deleteSnapshot(_ name: String) async throws {
+        note(snapshot: name)
+        do {
+            defer { request.gateway.facts.remove(table.hash) }
+            try await snapshots.delete(name)
+        }
+        // Other proxies would go on showing it, also in place of a new one of that name.
+        await waitForCaches()
+    }
+
+    /// Creates this bucket as a fork. False if it exists.
+    ///
+    /// - Parameters:
+    ///   - parent: for `forkBucket`, in the same account.
+    ///   - snapshot: its name or version; `nil` for the present moment.
+    package func createFork(of parent: BucketPermit, snapshot: String?, metadata: [ObjectHead.Header]) async throws
+        -> Bool
+    {
+        let turn = try await parent.takeTurn()
+        defer { withExtendedLifetime(turn) {} }
+        guard try await !readState().isLive else { return false }
+        let origin = try await parent.readHead()
+        let settings = try ForkSettings.items(of: origin, fork: name)
+        defer { request.gateway.facts.remove(parent.table.hash) }
+        let fork = try await parent.countedSnapshots().prepareFork(table, of: origin, snapshot: snapshot)
+        let state = try await readState()
+        guard !state.isLive else { return false }
+        try await create(policy: origin.policy, metadata: metadata + settings + fork.items, after: state)
+        request.auditedChanges = "fork-of=\(String(decoding: parent.name, as: UTF8.self)),snapshot=\(fork.name)"
+        try await parent.snapshots.confirm(fork)
+        return try await readHead().base?.parent == fork.base
+    }
+
+    /// Fails for a new bucket whose name looks like that of a snapshot.
+    package func requireOrdinaryName() async throws {
+        guard let (stem, _) = SnapshotName.split(name), loop.cluster.formats >= .release1Point1 else { return }
+        // A migrated bucket keeps its name, unless it would hide the snapshots of another.
+        if request.isCopyFromOtherStore, try await request.gate.bucket(named: stem) == nil { return }
+        throw OperationError(.invalid, "Names with --at- are reserved for snapshots.")
+    }
+
+    private func note(snapshot name: String) {
+        request.auditedChanges = "snapshot=" + SnapshotName.closest(to: name.utf8)
+    }
+
+    private func noted(_ snapshot: Snapshot) -> Snapshot {
+        let lock = snapshot.lockedUntil.map { String(decoding: SwiftTimestamp.s3(seconds: $0), as: UTF8.self) }
+        request.auditedChanges = "snapshot=\(snapshot.name)" + (lock.map { ",locked-until=\($0)" } ?? "")
+        return snapshot
+    }
+}
