@@ -91,12 +91,7 @@ enum S3Snapshots {
     }
 
     private static func lockEnd(of request: ProxyRequest) throws(S3Error) -> Int64? {
-        // A misspelled lock must not be ignored.
-        let known: [StaticString] = ["snapshots", "name", "lock-until", "schedule", "x-id"]
-        for name in request.s3.parameters.names
-        where !name.isEmpty && !name.hasPrefixIgnoringCase("x-amz-") && !known.contains(where: { name.equals($0) }) {
-            throw S3Error(.invalidArgument, "Unknown parameter.", details: [S3Error.Detail("ArgumentName", name)])
-        }
+        try refuseUnknown(request.s3.parameters, known: ["snapshots", "name", "lock-until", "schedule"])
         guard let given = request.s3.parameters.value(of: "lock-until") else { return nil }
         guard let seconds = S3Date.seconds(Array(given)) else {
             throw S3Error(.invalidArgument, "lock-until is a date in ISO 8601, such as 2030-01-31T12:00:00Z.")

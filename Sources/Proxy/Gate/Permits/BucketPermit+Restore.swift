@@ -1,0 +1,36 @@
+import StorageWire
+
+/// Comparing and restoring snapshots for a request.
+extension BucketPermit {
+    /// A page of the changes since a snapshot. See `SnapshotDiff.page`.
+    ///
+    /// - Parameter later: `nil` for the live bucket.
+    package func changes(
+        from snapshot: Snapshot, to later: Snapshot?, prefix: [UInt8], ofVersions: Bool, after marker: [UInt8],
+        limit: Int
+    ) async throws -> (changes: [SnapshotDiff.Change], next: [UInt8]?) {
+        try await require([.listSnapshot])
+        let bucket = ContainerFacts(of: table.hash, head: try await readHead())
+        let diff = SnapshotDiff(
+            loop: loop, before: bucket.viewing(snapshot), after: later.map(bucket.viewing) ?? bucket,
+            selection: .prefix(prefix))
+        return try await diff.page(ofVersions: ofVersions, after: marker, limit: limit)
+    }
+
+    /// The account's owner may remove a policy that is newer than the snapshot, even one that binds the owner.
+    package func requireRightToRemoveLaterPolicy() async throws {
+        if request.requester.policies == nil, request.requester.owns(account) { return }
+        try await require([.deleteBucketPolicy])
+    }
+
+    /// Restores one page. See `SnapshotRestore`.
+    package func restore(
+        _ snapshot: Snapshot, _ selection: SnapshotDiff.Selection, keepsNew: Bool,
+        from position: SnapshotRestore.Position
+    ) async throws -> SnapshotRestore.Page {
+        defer { request.gateway.facts.remove(table.hash) }
+        return try await SnapshotRestore(
+            loop: loop, table: table, source: snapshot, selection: selection, keepsNew: keepsNew
+        ).page(from: position)
+    }
+}

@@ -1,0 +1,144 @@
+import Daemon
+import NIOCore
+import StorageWire
+
+/// Brings keys of a bucket back to what a snapshot has, one page at a time: first their versions, then the keys.
+///
+/// Before its first change it takes a snapshot, and it replaces only what that has. So it can be undone, and repeated.
+package struct SnapshotRestore {
+    /// Where a page begins.
+    package struct Position {
+        /// The number of the snapshot that undoes the restore, once there is one.
+        var undo: UInt64?
+        /// The last stored name that is done.
+        var marker: [UInt8] = []
+
+        package init() {}
+
+        /// `nil` for bytes that are no `token`.
+        package init?(token: [UInt8]) {
+            guard let end = token.firstIndex(of: UInt8(ascii: ":")), end == 0 || token[..<end].decimal != nil else {
+                return nil
+            }
+            undo = token[..<end].decimal
+            marker = Array(token[(end + 1)...])
+        }
+
+        package var token: [UInt8] { Array("\(undo.map { String($0) } ?? ""):".utf8) + marker }
+    }
+
+    /// What one page has done.
+    package struct Page {
+        package fileprivate(set) var undo: Snapshot?
+        /// Keys that have their earlier object again, and keys that the snapshot lacks.
+        package fileprivate(set) var restored = 0
+        package fileprivate(set) var deleted = 0
+        /// Versions and delete markers that have returned, or have their earlier metadata again.
+        package fileprivate(set) var versions = 0
+        /// Keys that were written after the restore began, and so were left.
+        package fileprivate(set) var skipped = 0
+        package fileprivate(set) var failures: [(key: [UInt8], version: VersionID?, reason: String)] = []
+        package fileprivate(set) var next: Position?
+    }
+
+    let loop: ProxyLoop
+    let table: TableTarget
+    let source: Snapshot
+    let selection: SnapshotDiff.Selection
+    /// Whether keys that the snapshot lacks stay.
+    let keepsNew: Bool
+
+    private static let width = 8
+    /// A page ends after the batch in which its time is over.
+    private static let batchSize = 64
+    private static let pageTime = TimeAmount.seconds(5)
+
+    /// An object that cannot be restored is among the page's failures, and does not stop the others.
+    func page(from position: Position) async throws(OperationError) -> Page {
+        let deadline = loop.eventLoop.now + Self.pageTime
+        var bucket = try await readBucket()
+        var page = Page(
+            undo: position.undo.flatMap(bucket.snapshots.snapshot(number:)).flatMap { $0.isVisible ? $0 : nil })
+        var marker: [UInt8]? = position.marker
+        while let start = marker {
+            let ofVersions = start.lexicographicallyPrecedes(VersionName.end)
+            let diff = SnapshotDiff(loop: loop, before: bucket.viewing(source), after: bucket, selection: selection)
+            let found = try await diff.candidates(ofVersions: ofVersions, after: start, limit: SnapshotDiff.maxChanges)
+            var names = found.candidates.filter { $0.before != nil || !ofVersions && !keepsNew }.map(\.name)[...]
+            marker = found.next ?? (ofVersions ? VersionName.end : nil)
+            while !names.isEmpty {
+                let batch = Array(names.prefix(Self.batchSize))
+                names = names.dropFirst(batch.count)
+                try await restore(batch, in: &bucket, &page)
+                if !names.isEmpty, loop.eventLoop.now >= deadline { (marker, names) = (batch.last, []) }
+            }
+            guard marker == VersionName.end, loop.eventLoop.now < deadline else { break }
+        }
+        page.next = marker.map { marker in
+            var next = Position()
+            (next.undo, next.marker) = (page.undo?.number, marker)
+            return next
+        }
+        return page
+    }
+
+    private func restore(_ names: [[UInt8]], in bucket: inout ContainerFacts, _ page: inout Page)
+        async throws(OperationError)
+    {
+        var outcomes = await attempt(names, in: bucket, undo: page.undo)
+        if outcomes.contains(where: { (try? $0.get()) == .needsUndo }) {
+            let name = "before-restore-" + SnapshotName.text(ofSecond: loop.timestamps.trustedSeconds)
+            var snapshots = BucketSnapshots(loop, table)
+            if bucket.base != nil {
+                snapshots.counted = try await loop.listings.recount(table, loop.replicas.read(table), waits: false)
+            }
+            page.undo = try await snapshots.take(name: name, origin: .restore, renames: true, sparing: source.number)
+            bucket = try await readBucket()
+            outcomes = await attempt(names, in: bucket, undo: page.undo)
+        }
+        for (name, outcome) in zip(names, outcomes) {
+            switch outcome {
+            case .success(.unchanged), .success(.needsUndo): continue
+            case .success(.restored): if name.first == 0 { page.versions += 1 } else { page.restored += 1 }
+            case .success(.deleted): page.deleted += 1
+            case .success(.skipped): page.skipped += 1
+            case .failure(let error):
+                let version = VersionName.decode(name)
+                // What the devices have reported is not for clients.
+                let reason =
+                    error.text.map { String(decoding: $0, as: UTF8.self) } ?? "It is unavailable. Repeat the restore."
+                page.failures.append((version?.object ?? name, version?.id, reason))
+            }
+        }
+    }
+
+    private func attempt(_ names: [[UInt8]], in bucket: ContainerFacts, undo: Snapshot?) async
+        -> [Result<KeyRestore.Outcome, OperationError>]
+    {
+        var outcomes = [Result<KeyRestore.Outcome, OperationError>](repeating: .success(.unchanged), count: names.count)
+        await loop.runSteps(names.count, width: Self.width) { index in
+            let version = VersionName.decode(names[index])
+            do throws(OperationError) {
+                let key = try KeyRestore(loop, version?.object ?? names[index], in: bucket, from: source, undo: undo)
+                let outcome =
+                    if let version { try await key.restore(version.id) } else {
+                        try await key.restore(keepsNew: keepsNew)
+                    }
+                outcomes[index] = .success(outcome)
+            } catch {
+                outcomes[index] = .failure(error)
+            }
+        }
+        return outcomes
+    }
+
+    private func readBucket() async throws(OperationError) -> ContainerFacts {
+        let state = try await loop.replicas.read(table)
+        guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
+        let bucket = ContainerFacts(of: table.hash, head: head)
+        guard let present = bucket.snapshots.snapshot(number: source.number), present.isVisible,
+            present.time == source.time
+        else { throw BucketSnapshots.missing }
+        return bucket
+    }
+}
