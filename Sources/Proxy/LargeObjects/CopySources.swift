@@ -57,7 +57,8 @@ struct CopySources {
         guard !target.primaries.isEmpty, let stored = try? await loop.records.open(target, wantsBody: true),
             !stored.head.isExpired(by: loop.timestamps), part.isMet(by: stored.head)
         else { return nil }
-        return CopySources(stored)
+        // A part that is still in a foreign base cannot be shared.
+        return stored.head.size > 0 && stored.sources.isEmpty ? nil : CopySources(stored)
     }
 
     /// Whether the stored bytes are what a copy with this encryption would store, given the lock of their object.

@@ -1,6 +1,7 @@
 package import Access
 import Daemon
 import NIOCore
+import Ring
 package import StorageWire
 
 /// What the features share on one event loop, beyond the replicas: settings, keys, users' policies and caches.
@@ -20,6 +21,8 @@ package final class ProxyLoop: ReplicaLoop {
     /// Returns the 16 bytes of a multipart upload's id. A simulation takes them from its seed.
     package var makeUploadID: () throws -> [UInt8] = { try RandomBytes.make(16) }
     var manifests = ManifestCache()
+    /// See `BucketHistories`.
+    var knownBuckets: [PathHash: KnownBucket] = [:]
     /// `nil` in a process that cannot read foreign bases.
     package var foreignSources: (any ForeignSources)?
     var foreignCache = ForeignCache()

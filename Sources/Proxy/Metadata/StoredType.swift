@@ -200,7 +200,7 @@ extension StoredType {
                 checksum = Self.checksum(value)
             } else if name.equals("swift_pending") {
                 isPending = true
-            } else {
+            } else if !name.equals("swift_epoch") {
                 parameters.append((name, value))
             }
         }

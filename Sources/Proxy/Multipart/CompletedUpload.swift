@@ -79,7 +79,9 @@ package struct CompletedUpload {
 
     /// Until when the parts stay even without an object, in seconds since 1970; `nil` if they go with their object.
     static func endOfGrace(for marker: TableRow) -> Int64? {
-        guard (try? ObjectRowValue(decoding: marker.value))?.contentType == graceContentType else { return nil }
+        guard (try? ObjectRowValue(decoding: marker.unlabeled.value))?.contentType == graceContentType else {
+            return nil
+        }
         return marker.timestamp.seconds + graceSeconds
     }
 }

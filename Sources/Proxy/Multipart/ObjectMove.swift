@@ -61,10 +61,12 @@ struct ObjectMove {
 
     /// A conditional write that has failed may block a write right after the last change, until the replicas forget it.
     private func canRewrite() async throws(OperationError) -> Bool {
+        // The record of a base gets another timestamp when it is copied in, so the next pass moves it.
+        if try await loop.records.fill(upload.key) { return false }
         do {
-            let reservation = try await loop.replicas.reserve(upload.key, after: changed)
-            reservation.release()
-            return reservation.held.object?.timestamp == changed
+            let reserved = try await loop.records.reserve(upload.key, .init(predecessor: changed))
+            reserved.release()
+            return reserved.reply?.timestamp == changed
         } catch {
             guard error.failure?.reason == .busy else { throw error }
             return false
@@ -109,6 +111,7 @@ struct ObjectMove {
     /// Gives a key the storage policy of its current version, because listings show the key's.
     static func updatePointer(_ loop: ProxyLoop, _ key: ObjectTarget) async throws(OperationError) {
         let place = key.beside(key.object)
+        try await loop.records.fill(place)
         guard let pointer = try await loop.records.find(place), let id = pointer.head.currentVersion,
             let version = try await loop.records.find(key.version(id)), pointer.type.policy != version.type.policy
         else { return }

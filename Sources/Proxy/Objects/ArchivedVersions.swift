@@ -77,10 +77,7 @@ package struct ArchivedVersions {
     private func name(at time: Timestamp) -> [UInt8] { Self.prefix(of: plan.key.object) + VersionID(time).text }
 
     private func place(_ name: [UInt8], in archive: ContainerFacts) -> WritePlan? {
-        let target = ObjectTarget(
-            cluster: loop.cluster, policy: archive.head.policy, account: table.account, container: table.container,
-            containerHash: table.hash, object: name)
-        return target.map {
+        archive.target(name, in: loop.cluster).map {
             WritePlan($0.with(reserveAccess: plan.key.reserveAccess)).admitted(by: archive)
                 .encryptingTransfers(with: archive.encryption)
         }

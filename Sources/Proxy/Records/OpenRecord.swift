@@ -7,8 +7,8 @@ package import StorageWire
 package struct OpenRecord {
     /// A small body is in its reply, decrypted if the record is.
     package private(set) var record: ObjectRecord
-    /// The read of the record that has the bytes. That is another one if they have moved to another storage policy.
-    private let read: ObjectRead
+    /// It is another record's if the bytes have moved to another storage policy.
+    private let body: RecordBody
     private let loop: ProxyLoop
     private var cipher: BodyCipher?
 
@@ -16,9 +16,9 @@ package struct OpenRecord {
     package var reply: ObjectReply { record.reply }
     package var head: ObjectHead { record.head }
 
-    init(_ record: consuming ObjectRecord, _ read: ObjectRead, _ loop: ProxyLoop) {
+    init(_ record: consuming ObjectRecord, _ body: RecordBody, _ loop: ProxyLoop) {
         self.record = record
-        self.read = read
+        self.body = body
         self.loop = loop
     }
 
@@ -30,7 +30,7 @@ package struct OpenRecord {
         whole.head = head.encoded()
         whole.bodyLength = reply.bodyLength
         whole.body = reply.body
-        return OpenRecord(ObjectRecord(whole, head, at: moved.target), read, loop)
+        return OpenRecord(ObjectRecord(whole, head, at: moved.target), body, loop)
     }
 
     /// A version with the expiry of its key.
@@ -42,20 +42,27 @@ package struct OpenRecord {
     }
 
     /// The storage policy that has the bytes.
-    var storedPolicy: UInt8 { read.target.policy }
+    var storedPolicy: UInt8 { if case .stored(let read) = body { read.target.policy } else { target.policy } }
 
-    /// The stored bodies that a copy can share.
-    package var sources: [BodySource] { read.sources(of: read.reply ?? reply) }
+    /// The stored bodies that a copy can share. A foreign base has none.
+    package var sources: [BodySource] {
+        if case .stored(let read) = body { read.sources(of: read.reply ?? reply) } else { [] }
+    }
+
+    /// The head once the whole body has been read. Only then is the MD5 of a foreign part known.
+    var headAfterCopy: ObjectHead { foreignBody?.completing(head) ?? head }
+
+    private var foreignBody: ForeignBody? { if case .foreign(let foreign) = body { foreign } else { nil } }
 
     /// Ends its streams and releases its replicas now.
-    package func close() { read.end() }
+    package func close() { body.end() }
 
     // MARK: Decryption
 
     package func decrypting(with cipher: BodyCipher) -> OpenRecord {
         var reply = reply
         reply.body = reply.body.map { cipher.applied(to: $0, at: 0) }
-        var open = OpenRecord(ObjectRecord(reply, head, at: target), read, loop)
+        var open = OpenRecord(ObjectRecord(reply, head, at: target), body, loop)
         open.cipher = cipher
         return open
     }
@@ -85,11 +92,20 @@ package struct OpenRecord {
         _ range: Range<Int64>, outlet: (any CachedBytesOutlet)? = nil, onChunk: @escaping (ByteBuffer) -> Void,
         onEnd: @escaping (Bool) -> Void
     ) -> any BodyStream {
-        let source = read.reply ?? reply
-        guard let cipher else { return read.pull(range, of: source, outlet: outlet, onChunk: onChunk, onEnd: onEnd) }
+        guard let cipher else { return pull(range, outlet: outlet, onChunk: onChunk, onEnd: onEnd) }
         let decryption = BodyDecryption(cipher, from: range.lowerBound, to: outlet as? any ResponseOutlet)
-        return read.pull(
-            range, of: source, outlet: decryption, onChunk: { onChunk(decryption.decrypt($0)) }, onEnd: onEnd)
+        return pull(range, outlet: decryption, onChunk: { onChunk(decryption.decrypt($0)) }, onEnd: onEnd)
+    }
+
+    private func pull(
+        _ range: Range<Int64>, outlet: (any CachedBytesOutlet)?, onChunk: @escaping (ByteBuffer) -> Void,
+        onEnd: @escaping (Bool) -> Void
+    ) -> any BodyStream {
+        switch body {
+        case .stored(let read):
+            read.pull(range, of: read.reply ?? reply, outlet: outlet, onChunk: onChunk, onEnd: onEnd)
+        case .foreign(let foreign): foreign?.pull(range, onChunk: onChunk, onEnd: onEnd) ?? MissingBody(onEnd)
+        }
     }
 
     /// The whole body, for one that is known to be short. `nil` if no replica delivers it.
@@ -100,7 +116,7 @@ package struct OpenRecord {
         let isWhole = await loop.executor.wait { then in
             stream(0..<reply.bodyLength, onChunk: { bytes.writeImmutableBuffer($0) }, onEnd: then).resume()
         }
-        return withExtendedLifetime(read) { isWhole ? bytes : nil }
+        return withExtendedLifetime(body) { isWhole ? bytes : nil }
     }
 
     /// Writes the whole body to an upload at the upload's pace, and does not finish it.
@@ -109,14 +125,14 @@ package struct OpenRecord {
     {
         try upload.failure.check()
         if let body = reply.body { return upload.write(body) }
-        var body: (any BodyStream)?
+        var transfer: (any BodyStream)?
         defer {
             (upload.onPause, upload.onFailure) = (nil, nil)
-            withExtendedLifetime(read) { body?.cancel() }
+            withExtendedLifetime(body) { transfer?.cancel() }
         }
         let isWhole: Bool = try await loop.executor.wait(whileConnected: client) { then in
             let source = stream(0..<reply.bodyLength, onChunk: upload.write, onEnd: then)
-            body = source
+            transfer = source
             upload.onPause = { if $0 { source.pause() } else { source.resume() } }
             upload.onFailure = {
                 source.cancel()
@@ -125,6 +141,20 @@ package struct OpenRecord {
             source.resume()
         }
         try upload.failure.check()
-        guard isWhole else { throw OperationError(StorageFailure(.unreachable, "no sound copy")) }
+        guard isWhole else {
+            throw foreignBody?.failure ?? OperationError(StorageFailure(.unreachable, "no sound copy"))
+        }
     }
+}
+
+/// The stream of a record that has no bytes besides those in its reply.
+private final class MissingBody: BodyStream {
+    private var onEnd: ((Bool) -> Void)?
+
+    init(_ onEnd: @escaping (Bool) -> Void) { self.onEnd = onEnd }
+
+    func open(then ready: @escaping (Bool) -> Void) { ready(false) }
+    func resume() { onEnd.take()?(false) }
+    func pause() {}
+    func cancel() { onEnd = nil }
 }

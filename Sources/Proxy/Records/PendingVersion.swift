@@ -46,13 +46,13 @@ struct PendingVersion {
     {
         let published = head.with(type: head.storedType.published(order: order))
         // In the same tick, so that no date changes. The writer's head may differ from that of the others.
-        let time = isWriter ? changed.next : changed.next.next
-        guard case .stored = try await loop.replicas.replaceHead(of: place, with: published, base: written, at: time)
-        else { return false }
+        let change = try await loop.records.replaceHead(
+            of: place, with: published, base: written, at: isWriter ? changed.next : changed.next.next)
+        guard case .stored(let time) = change else { return false }
         if isWriter, head.size > Int64(loop.limits.inlineBody), place.fragments == nil {
             loop.spawn {
                 await loop.sleep(Self.stragglerDelay)
-                _ = try? await loop.replicas.replaceHead(of: place, with: published, base: written, at: time)
+                _ = try? await loop.records.replaceHead(of: place, with: published, base: written, at: time)
             }
         }
         return true
@@ -60,11 +60,17 @@ struct PendingVersion {
 
     /// Publishes it if its key points to it, and returns whether that is so.
     func resolve(_ loop: ProxyLoop) async throws(OperationError) -> Bool {
+        guard let time = try await commitTime(loop) else { return false }
+        try await publish(loop, order: time, isWriter: false)
+        return true
+    }
+
+    /// When its key was pointed to it; `nil` if that points elsewhere.
+    func commitTime(_ loop: ProxyLoop) async throws(OperationError) -> Timestamp? {
         guard let key = try await loop.records.find(place.named), let current = key.head.currentVersion,
             current == VersionName.decode(place.object)?.id
-        else { return false }
-        try await publish(loop, order: key.reply.dataTimestamp, isWriter: false)
-        return true
+        else { return nil }
+        return key.reply.dataTimestamp
     }
 
     /// Publishes the version of a pointer that has been replaced, in case its writer has crashed after the commit.

@@ -42,8 +42,31 @@ extension Records {
         if let condition { reserved = try await reserve(upload.target, if: condition, at: time) }
         try client?.checkConnected()
         let given: Timestamp? = if case .exactly(let timestamp) = time { timestamp } else { nil }
-        if let stored = try await upload.commit(head, at: given, under: reserved?.reservation) { return stored }
+        let stored =
+            if let reserved {
+                try await reserved.replace(with: upload, head, at: given)
+            } else {
+                try await commitUnreserved(upload, head, at: given)
+            }
+        if let stored { return stored }
         throw given == nil ? Self.overtaken : OperationError(.superseded).caused(by: .condition)
+    }
+
+    /// Returns `nil` if something is newer than `timestamp`.
+    @inline(__always)
+    func commitUnreserved(_ upload: ObjectUpload, _ head: ObjectHead, at timestamp: Timestamp?)
+        async throws(OperationError) -> Timestamp?
+    {
+        var write = RecordWrite(loop, .body, of: upload.target, at: timestamp)
+        while true {
+            do {
+                guard try await write.prepare() else { return nil }
+                return try await upload.commit(write.labeled(head), at: write.time)
+            } catch {
+                try await write.recover(from: error)
+                upload.restamp(write.target.containerHistory)
+            }
+        }
     }
 
     static let overtaken = OperationError(StorageFailure(.busy, "another write came first"))
@@ -92,14 +115,14 @@ extension Records {
     {
         for _ in 0..<loop.limits.maximumWriteRounds {
             if !target.isEventual {
-                let reservation: Reservation
+                let reserved: ReservedObject
                 do {
-                    reservation = try await loop.replicas.reserve(target, after: predecessor, condition: holds)
+                    reserved = try await reserve(target, .init(predecessor: predecessor, condition: holds))
                 } catch {
                     throw predecessor != nil && error.failure?.reason == .busy ? .conditionFailed : error
                 }
-                if reservation.held.meetsCondition { return .held(ReservedObject(loop, target, reservation)) }
-                reservation.release()
+                if reserved.reservation?.held.meetsCondition == true { return .held(reserved) }
+                reserved.release()
             }
             // What fails the condition may be on a minority only. It counts once a read has brought it to a majority.
             let found = try await lookUp(target)

@@ -41,12 +41,30 @@ extension Records {
         let mayBeVersion = target.guards.contains(.reservedUpdates) || VersionName.decode(target.object) != nil
         if mayBeVersion, timestamp == nil, !target.isEventual { return try await attemptReserved(target, change) }
         guard let record = found.stored, let head = change(record) else { return .ended(nil) }
-        switch try await loop.replicas.replaceHead(
-            of: target, with: head, base: record.reply.dataTimestamp, at: timestamp)
-        {
+        switch try await replaceHead(of: target, with: head, base: record.reply.dataTimestamp, at: timestamp) {
         case .stored(let time): return .ended(time)
         case .superseded: return .ended(nil)
         case .bodyChanged: return .needsRepair
+        }
+    }
+
+    /// Replaces the head of a record whose body was written at `base`, without reading or reserving it first.
+    func replaceHead(of target: ObjectTarget, with head: ObjectHead, base: Timestamp, at timestamp: Timestamp?)
+        async throws(OperationError) -> Replicas.HeadChange
+    {
+        var write = RecordWrite(loop, .head, of: target, at: timestamp)
+        while true {
+            do {
+                guard try await write.prepare() else { return .superseded }
+                guard write.isInherited else {
+                    return try await loop.replicas.replaceHead(
+                        of: write.target, with: write.labeled(head), base: base, at: write.time)
+                }
+                let time = try await copyUp(write.target, with: head, base: base, at: timestamp)
+                return time.map { .stored($0) } ?? .bodyChanged
+            } catch {
+                try await write.recover(from: error)
+            }
         }
     }
 
@@ -55,32 +73,33 @@ extension Records {
         async throws(OperationError) -> Attempt
     {
         // A deletion that has failed may be on a far replica alone, and its tombstone would outrank a new lock.
-        let reservation = try await loop.replicas.reserve(target, needsAllReplicas: true)
-        defer { reservation.release() }
-        let held = reservation.held
-        guard let reply = held.object, !held.isOutranked else { return .needsRepair }
+        let reserved = try await reserve(target, .init(needsAllReplicas: true))
+        defer { reserved.release() }
+        guard let reply = reserved.reply, let held = reserved.reservation?.held, !held.isOutranked else {
+            return .needsRepair
+        }
         guard let record = ObjectRecord(reply, at: target), let changed = change(record) else { return .ended(nil) }
         // For the same reason, a replica that has not responded may be the one with the tombstone.
         guard held.replicas.count == target.primaries.count || !record.head.hasDeletionIntent else {
             throw OperationError(StorageFailure(.busy, "a failed deletion of the version may yet take effect"))
         }
-        let result = try await loop.replicas.replaceHead(
-            of: target, with: changed.with(ObjectHead.deletionIntentItem, nil), base: reply.dataTimestamp, at: nil,
-            under: reservation)
-        return if case .stored(let time) = result { .ended(time) } else { .needsRepair }
+        let isStored = try await reserved.update(to: changed.with(ObjectHead.deletionIntentItem, nil))
+        return isStored ? .ended(reserved.timestamp) : .needsRepair
     }
 
     /// Brings every replica to what a read finds. Returns `false` if that is nothing, and then no listing shows it.
     func repair(_ target: ObjectTarget) async throws(OperationError) -> Bool {
         var retries = RetryWindow(Self.repairWindow, from: loop.eventLoop.now)
         while true {
-            guard let read = try await read(target, .head, newest: true, showsPending: false, nil) else { return false }
+            let read = try await read(target, .head, newest: true, showsPending: false, nil)
             if read.reply != nil {
                 // The read has brought it to a majority, unless its first reply was enough.
-                if target.isEventual { await loop.replicas.repair.spread(target, from: read.sourceDevice) }
+                if target.isEventual, !read.isInherited, case .stored(let found) = read.body {
+                    await loop.replicas.repair.spread(target, from: found.sourceDevice)
+                }
                 return true
             }
-            guard read.deletion != .never else { return false }
+            guard read.deletion != .never, !read.label.isWhiteout else { return false }
             let result = await loop.replicas.repair.spreadDeletion(of: target, at: read.deletion)
             if result == .complete { return false }
             guard retries.allowsAnother(at: loop.eventLoop.now) else {

@@ -19,11 +19,8 @@ struct ObjectTransfer {
             defer { original.close() }
             var copy = head
             amend(&copy)
-            copy.account = upload.target.account
-            copy.container = upload.target.container
-            copy.object = upload.target.object
             do {
-                try await loop.records.commit(upload, copy, if: condition)
+                try await loop.records.commit(upload, copy.moved(to: upload.target), if: condition)
             } catch {
                 throw error.isFailedCondition ? .contended : error
             }
@@ -69,12 +66,13 @@ struct ObjectTransfer {
     private func stage(_ original: OpenRecord, to plan: WritePlan, sharesBody: Bool) async throws(OperationError)
         -> Staged
     {
-        let (head, cipher) = try await encrypted(original.head, for: plan)
+        var (head, cipher) = try await encrypted(original.head, for: plan)
         // A deletion may have to copy a body, which must not take the room that other deletions need.
         let target = plan.key.with(reserveAccess: min(plan.key.reserveAccess, .limited))
         let upload = ObjectUpload(loop, to: target, length: head.size, cipher: cipher)
         var type = original.record.type
         try await Self.send(original, as: head, to: upload, sharesBody: sharesBody && cipher == nil, loop)
+        head.etag = original.headAfterCopy.etag
 
         // The copy is in the storage policy of its container, unless it is a manifest whose parts stay where they are.
         let leavesPolicy = type.manifest == nil && type.policy != nil
@@ -97,7 +95,7 @@ struct ObjectTransfer {
         if !isShared { try await original.copy(into: upload) }
         let body = try await upload.finish()
         // The ETag of an encrypted body is that of the bytes as they were sent.
-        guard body.size == head.size, body.etag == head.etag || head.bodyLock != nil else {
+        guard body.size == head.size, body.etag == original.headAfterCopy.etag || head.bodyLock != nil else {
             throw OperationError(StorageFailure(.corrupt, "a copy has other bytes"))
         }
         try await upload.commitFragments()

@@ -57,7 +57,7 @@ struct VersionStack {
         }
         if version.place.isEventual {
             let reply = version.reply
-            let change = try await loop.replicas.replaceHead(
+            let change = try await loop.records.replaceHead(
                 of: version.place, with: raised(version.head), base: reply.dataTimestamp, at: reply.timestamp.next.next)
             guard case .stored = change else { throw .contended }
             return

@@ -123,6 +123,31 @@ package enum StaticManifest {
         return JSONValue.array(list).encoded
     }
 
+    /// The manifest of a multipart object whose parts are in another container. Each read in a fork needs that, so it
+    /// is not parsed.
+    static func moving(_ manifest: [UInt8], from old: [UInt8], to new: [UInt8]) -> [UInt8] {
+        // `"name": "/container/`. A string's own quotes are escaped, so no value has that in it.
+        func start(_ container: [UInt8]) -> [UInt8] {
+            let slash = [UInt8(ascii: "/")]
+            let entry = JSONValue.object([JSONMember("name", .text(slash + container + slash))]).encoded
+            return Array(entry.dropFirst().dropLast(2))
+        }
+        let (from, to) = (start(old), start(new))
+        var (text, copied, index) = ([UInt8](), 0, 0)
+        text.reserveCapacity(manifest.count)
+        while index + from.count <= manifest.count {
+            guard manifest[index + 1] == from[1], manifest[index...].starts(with: from) else {
+                index += 1
+                continue
+            }
+            text += manifest[copied..<index]
+            text += to
+            index += from.count
+            copied = index
+        }
+        return text + manifest[copied...]
+    }
+
     /// `first-last` when only a part counts.
     private static func text(ofRangeOf object: SegmentObject) -> [UInt8]? {
         guard object.range != 0..<object.size else { return nil }

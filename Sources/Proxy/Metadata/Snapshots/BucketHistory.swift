@@ -21,6 +21,10 @@ package final class BucketHistory: ContainerHistory {
     }
 
     package var epoch: UInt64 { catalog.epoch }
+    /// Whether records that the bucket lacks are read elsewhere.
+    var hasSource: Bool { base != nil && base != .filled }
+
+    func viewing(_ snapshot: Snapshot?) -> BucketHistory { BucketHistory(catalog: catalog, base: base, view: snapshot) }
 }
 
 extension ObjectTarget {

@@ -34,7 +34,7 @@ package enum KeptName {
     /// Whether snapshots and forks include the record: keys, versions and what belongs to uploads. Queued events,
     /// backlogs, receipts and kept records belong to the live bucket alone.
     package static func isFrozen(_ name: [UInt8]) -> Bool {
-        guard name.starts(with: [0, 0]) else { return !name.isEmpty }
+        guard name.count > 1, name[0] == 0, name[1] == 0 else { return !name.isEmpty }
         return name.starts(with: UploadName.parts) || name.starts(with: UploadName.uploads)
             || name.starts(with: UploadName.completed)
     }

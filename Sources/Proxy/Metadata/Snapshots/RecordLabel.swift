@@ -57,6 +57,21 @@ package struct RecordLabel: Equatable, Sendable {
         length = stored.count - rest.count
     }
 
+    /// The label in an encoded `ObjectHead`, without decoding that.
+    init(inHead encoded: ByteBuffer) {
+        self = encoded.withUnsafeReadableBytes { head in
+            // The content type follows 17 bytes of numbers, the ETag and three names, each with its length.
+            var field = 17..<17
+            for _ in 0..<5 {
+                let start = field.upperBound + 2
+                guard start <= head.count else { return RecordLabel(epoch: 0) }
+                field = start..<start + Int(head[start - 2]) << 8 + Int(head[start - 1])
+            }
+            guard field.upperBound <= head.count else { return RecordLabel(epoch: 0) }
+            return RecordLabel(in: UnsafeRawBufferPointer(rebasing: head[field]))
+        }
+    }
+
     private static func lastParameter(_ name: [UInt8], in text: Slice<UnsafeRawBufferPointer>)
         -> (start: Int, value: Slice<UnsafeRawBufferPointer>)?
     {
@@ -99,11 +114,11 @@ extension ObjectHead {
         return head
     }
 
-    /// The head as features see it: without a label, and for a kept record with the original's name and expiry.
+    /// The head as features see it: without a label, and for a kept record with the original's name, size and expiry.
     package var unlabeled: ObjectHead {
         var head = self
         if let kept = label.kept, let name = KeptName.split(object)?.name {
-            (head.object, head.deleteAt) = (name, kept.deleteAt)
+            (head.object, head.size, head.deleteAt) = (name, kept.size, kept.deleteAt)
         }
         head.contentType = RecordLabel.removed(from: contentType)
         return head

@@ -15,7 +15,7 @@ struct InventoryTable {
         guard case .version(let row, let id, let isLatest) = item else { return [] }
         let value = try? ObjectRowValue(decoding: row.value)
         let type = StoredType(value?.contentType ?? [])
-        let isMark = value?.contentType == StoredType.deleteMarker
+        let isMark = row.isDeleteMarker
         var columns = [bucket, PercentEncoding.encoded(VersionName.decode(row.name)?.object ?? row.name)]
         if configuration.hasVersions {
             columns += [id?.text ?? [], Self.text(isLatest), Self.text(isMark)]

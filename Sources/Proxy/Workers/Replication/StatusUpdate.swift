@@ -55,7 +55,7 @@ struct StatusUpdate {
         guard let known, let status, known.head.replicationStatus == .pending, status != .pending, !version.isUnderKey,
             !known.place.isEventual, link.rules.remoteDestinations.count == 1, link.rules.rules(for: key).isEmpty
         else { return false }
-        let change = try? await link.loop.replicas.replaceHead(
+        let change = try? await link.loop.records.replaceHead(
             of: known.place, with: known.head.with(S3Item.replication, status.stored), base: known.reply.dataTimestamp,
             at: known.reply.timestamp.next.next)
         if case .stored? = change { return true }
