@@ -42,9 +42,10 @@ struct KeyRestore {
     // MARK: The key
 
     /// Makes the snapshot's object current, or deletes the key if it has none. Call it after the versions are back.
-    func restore(keepsNew: Bool) async throws(OperationError) -> Outcome {
-        var wanted = try await ComparedObject.find(source, loop)
-        if wanted?.named.head.isExpired(by: loop.timestamps) == true { wanted = nil }
+    ///
+    /// - Parameter isListed: whether the snapshot has a row for it.
+    func restore(isListed: Bool, keepsNew: Bool) async throws(OperationError) -> Outcome {
+        let wanted = try await find(source, isListed: isListed)
         guard wanted != nil || !keepsNew else { return .unchanged }
         for _ in 0..<loop.limits.maximumWriteRounds {
             let named = try await loop.records.find(key)
@@ -55,7 +56,8 @@ struct KeyRestore {
                 let saved = try await ComparedObject.find(undo, loop)
                 // The metadata of a version may have been restored since.
                 let isSameVersion = present.version != nil && present.version == saved?.version
-                guard isSameVersion || Self.isSame(present, saved) else { return .skipped }
+                let isSameRecord = present.named.reply.timestamp == saved?.named.reply.timestamp
+                guard isSameRecord || isSameVersion || Self.isSame(present, saved) else { return .skipped }
             }
             do throws(OperationError) {
                 if let wanted { try await replace(named, with: wanted) } else if let named { try await delete(named) }
@@ -65,6 +67,14 @@ struct KeyRestore {
             }
         }
         throw .contended
+    }
+
+    /// What the snapshot lists and cannot give must not pass for a deletion.
+    private func find(_ target: ObjectTarget, isListed: Bool) async throws(OperationError) -> ComparedObject? {
+        let found = try await loop.records.lookUp(target)
+        let object = try await ComparedObject.following(found.record, at: target, loop)
+        guard object != nil || !isListed || found.expired != nil else { throw Self.lost }
+        return object
     }
 
     private static func isSame(_ one: ComparedObject?, _ other: ComparedObject?) -> Bool {
@@ -146,8 +156,8 @@ struct KeyRestore {
     // MARK: A version
 
     /// Brings back a version or delete marker with its id, or else its metadata. The key stays as it is.
-    func restore(_ id: VersionID) async throws(OperationError) -> Outcome {
-        guard let wanted = try await ComparedObject.find(source.version(id), loop) else { return .unchanged }
+    func restore(_ id: VersionID, isListed: Bool) async throws(OperationError) -> Outcome {
+        guard let wanted = try await find(source.version(id), isListed: isListed) else { return .unchanged }
         let present = try await loop.records.find(key.version(id))
         if let present, restoringAttributes(of: wanted, in: present) == nil { return .unchanged }
         guard undo != nil else { return .needsUndo }

@@ -64,13 +64,13 @@ package struct SnapshotRestore {
             let ofVersions = start.lexicographicallyPrecedes(VersionName.end)
             let diff = SnapshotDiff(loop: loop, before: bucket.viewing(source), after: bucket, selection: selection)
             let found = try await diff.candidates(ofVersions: ofVersions, after: start, limit: SnapshotDiff.maxChanges)
-            var names = found.candidates.filter { $0.before != nil || !ofVersions && !keepsNew }.map(\.name)[...]
+            var left = found.candidates.filter { $0.before != nil || !ofVersions && !keepsNew }[...]
             marker = found.next ?? (ofVersions ? VersionName.end : nil)
-            while !names.isEmpty {
-                let batch = Array(names.prefix(Self.batchSize))
-                names = names.dropFirst(batch.count)
+            while !left.isEmpty {
+                let batch = Array(left.prefix(Self.batchSize))
+                left = left.dropFirst(batch.count)
                 try await restore(batch, in: &bucket, &page)
-                if !names.isEmpty, loop.eventLoop.now >= deadline { (marker, names) = (batch.last, []) }
+                if !left.isEmpty, loop.eventLoop.now >= deadline { (marker, left) = (batch.last?.name, []) }
             }
             guard marker == VersionName.end, loop.eventLoop.now < deadline else { break }
         }
@@ -82,10 +82,10 @@ package struct SnapshotRestore {
         return page
     }
 
-    private func restore(_ names: [[UInt8]], in bucket: inout ContainerFacts, _ page: inout Page)
+    private func restore(_ batch: [SnapshotDiff.Candidate], in bucket: inout ContainerFacts, _ page: inout Page)
         async throws(OperationError)
     {
-        var outcomes = await attempt(names, in: bucket, undo: page.undo)
+        var outcomes = await attempt(batch, in: bucket, undo: page.undo)
         if outcomes.contains(where: { (try? $0.get()) == .needsUndo }) {
             let name = "before-restore-" + SnapshotName.text(ofSecond: loop.timestamps.trustedSeconds)
             var snapshots = BucketSnapshots(loop, table)
@@ -94,9 +94,9 @@ package struct SnapshotRestore {
             }
             page.undo = try await snapshots.take(name: name, origin: .restore, renames: true, sparing: source.number)
             bucket = try await readBucket()
-            outcomes = await attempt(names, in: bucket, undo: page.undo)
+            outcomes = await attempt(batch, in: bucket, undo: page.undo)
         }
-        for (name, outcome) in zip(names, outcomes) {
+        for (name, outcome) in zip(batch.map(\.name), outcomes) {
             switch outcome {
             case .success(.unchanged), .success(.needsUndo): continue
             case .success(.restored): if name.first == 0 { page.versions += 1 } else { page.restored += 1 }
@@ -104,25 +104,30 @@ package struct SnapshotRestore {
             case .success(.skipped): page.skipped += 1
             case .failure(let error):
                 let version = VersionName.decode(name)
-                // What the devices have reported is not for clients.
+                // The details of a failure of storage are not for clients.
                 let reason =
-                    error.text.map { String(decoding: $0, as: UTF8.self) } ?? "It is unavailable. Repeat the restore."
+                    error.text.map { String(decoding: $0, as: UTF8.self) }
+                    ?? "It could not be restored (\(error.asFailure.reason)). Repeat the restore."
                 page.failures.append((version?.object ?? name, version?.id, reason))
             }
         }
     }
 
-    private func attempt(_ names: [[UInt8]], in bucket: ContainerFacts, undo: Snapshot?) async
+    private func attempt(_ batch: [SnapshotDiff.Candidate], in bucket: ContainerFacts, undo: Snapshot?) async
         -> [Result<KeyRestore.Outcome, OperationError>]
     {
-        var outcomes = [Result<KeyRestore.Outcome, OperationError>](repeating: .success(.unchanged), count: names.count)
-        await loop.runSteps(names.count, width: Self.width) { index in
-            let version = VersionName.decode(names[index])
+        var outcomes = [Result<KeyRestore.Outcome, OperationError>](repeating: .success(.unchanged), count: batch.count)
+        await loop.runSteps(batch.count, width: Self.width) { index in
+            let version = VersionName.decode(batch[index].name)
             do throws(OperationError) {
-                let key = try KeyRestore(loop, version?.object ?? names[index], in: bucket, from: source, undo: undo)
+                let key = try KeyRestore(
+                    loop, version?.object ?? batch[index].name, in: bucket, from: source, undo: undo)
+                let isListed = batch[index].before?.isPending == false
                 let outcome =
-                    if let version { try await key.restore(version.id) } else {
-                        try await key.restore(keepsNew: keepsNew)
+                    if let version {
+                        try await key.restore(version.id, isListed: isListed)
+                    } else {
+                        try await key.restore(isListed: isListed, keepsNew: keepsNew)
                     }
                 outcomes[index] = .success(outcome)
             } catch {
