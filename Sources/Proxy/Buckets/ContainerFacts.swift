@@ -70,6 +70,7 @@ package final class ContainerFacts: Sendable {
     private let replicationItem: ParsedOnce<ReplicationRules>?
     /// The end of the lease, in nanoseconds of uptime.
     fileprivate let leaseEnd = Atomic<UInt64>(0)
+    fileprivate let isOutdated = Atomic(false)
 
     convenience package init(of hash: PathHash, head: TableHead) {
         self.init(of: hash, head: head, account: nil, quotas: nil, encryption: head.encryption)
@@ -162,6 +163,12 @@ extension ContainerFacts {
         return isLeased(at: loop.eventLoop.now) ? head : nil
     }
 
+    /// Has the cache forget them, because a device has refused their epoch.
+    func markOutdated() {
+        isOutdated.store(true, ordering: .relaxed)
+        endLease()
+    }
+
     fileprivate func endLease() {
         leaseEnd.store(0, ordering: .sequentiallyConsistent)
         if history != nil { views.withLock { $0.values.forEach { $0.endLease() } } }
@@ -224,6 +231,7 @@ package final class ContainerFactsCache: Sendable {
     package func facts(of container: PathHash, now: NIODeadline) -> ContainerFacts? {
         if let facts = recent.withValue({ $0[container] }), facts.isLeased(at: now) { return facts }
         let facts = state.withLock { $0.entries.value(for: container, at: now) }
+        if facts?.isOutdated.load(ordering: .relaxed) == true { return nil }
         recent.withValue { recent in
             if recent.count >= Self.maxEntriesPerLoop { recent.removeAll(keepingCapacity: true) }
             recent[container] = facts

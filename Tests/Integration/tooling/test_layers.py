@@ -60,5 +60,15 @@ class LayerTests(unittest.TestCase):
         }"""
         self.assertEqual(check({"Gate/A.swift": code, "Router/A.swift": "let entry = Worker()"}), [])
 
+    def test_a_write_past_records_is_reported(self):
+        for code in ("loop.replicas.delete(key)", "loop.replicas.replaceHead(of: key)", "upload.commit(head)"):
+            with self.subTest(code):
+                self.assertEqual(
+                    check(
+                        {"Versions/A.swift": code, "Records/A.swift": code, "Gate/A.swift": "replicas.delete(table)"}
+                    ),
+                    ["Sources/Proxy/Versions/A.swift:1: writes past Records"],
+                )
+
     def test_a_file_outside_the_layers_is_reported(self):
         self.assertEqual(check({"Common/A.swift": ""}), ["Sources/Proxy/Common/A.swift: in no layer"])

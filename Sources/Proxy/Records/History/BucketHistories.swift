@@ -32,7 +32,10 @@ struct BucketHistories {
             while true {
                 let bucket = try await read(table)
                 guard let generation = bucket.generation else { return unseen }
-                if bucket.history?.epoch ?? 0 >= fence { return target.with(history: bucket.history) }
+                if bucket.history?.epoch ?? 0 >= fence {
+                    (target.admission as? ContainerFacts)?.markOutdated()
+                    return target.with(history: bucket.history)
+                }
                 // The fence of an earlier bucket of this name is no cut that could end.
                 guard loop.eventLoop.now < deadline, bucket.history != nil || generation == .never else { break }
                 await loop.sleep(pause)
