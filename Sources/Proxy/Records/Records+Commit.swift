@@ -113,6 +113,7 @@ extension Records {
     )
         async throws(OperationError) -> ConditionalReservation
     {
+        var target = target
         for _ in 0..<loop.limits.maximumWriteRounds {
             if !target.isEventual {
                 let reserved: ReservedObject
@@ -123,6 +124,7 @@ extension Records {
                 }
                 if reserved.reservation?.held.meetsCondition == true { return .held(reserved) }
                 reserved.release()
+                target = reserved.target
             }
             // What fails the condition may be on a minority only. It counts once a read has brought it to a majority.
             let found = try await lookUp(target)
