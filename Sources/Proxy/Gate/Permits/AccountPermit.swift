@@ -134,6 +134,6 @@ extension ProxyRequest {
     {
         try await loop.listings.list(
             table, query, acceptsMinority: table.kind == .container ? loop.cluster.acceptsMinority : nil,
-            sharded: sharded, reserve: exchange.reserveDocument)
+            sharded: sharded, reserve: exchange.reserveDocument, for: self)
     }
 }

@@ -104,14 +104,22 @@ package struct BucketPermit {
     ///
     /// - Parameter conditions: the listing's values of `s3:prefix` and the like, for the Swift API.
     package func list(_ query: ListTable, conditions: [String: [UInt8]] = [:]) async throws -> ListingPage {
-        try confirmed(try await request.list(table, query, sharded: shardedHead), conditions: conditions)
+        try confirmed(try await request.list(table, prepared(query), sharded: shardedHead), conditions: conditions)
     }
 
     /// Like `list`, for a page that is small enough not to queue behind large listings.
     package func listUnqueued(_ query: ListTable) async throws -> ListingPage {
         let acceptsMinority = loop.cluster.acceptsMinority
         return try confirmed(
-            try await loop.listings.list(table, query, acceptsMinority: acceptsMinority, sharded: shardedHead))
+            try await loop.listings.list(
+                table, prepared(query), acceptsMinority: acceptsMinority, sharded: shardedHead, for: request))
+    }
+
+    /// Saves a fork the second read of its own rows.
+    private func prepared(_ query: ListTable) -> ListTable {
+        var query = query
+        query.includesEvidenceValue = facts?.base != nil && !query.delimiter.isEmpty
+        return query
     }
 
     /// A listing of the Swift API shows the container's metadata, so it needs the current head.

@@ -16,6 +16,7 @@ final class BucketLayers {
 
     private let listings: Listings
     private let reserve: ((Int) -> Bool)?
+    private let client: (any ConnectedClient)?
     private var levels: [Level] = []
     private var layers: [ListingLayer] = []
     private var first: ListingPage?
@@ -31,7 +32,11 @@ final class BucketLayers {
     private static let foreignPageSize = 1_000
 
     /// - Parameter first: the bucket's own page for the query, if that has been read.
-    init(_ listings: Listings, _ table: TableTarget, first: ListingPage?, reserve: ((Int) -> Bool)?) {
+    init(
+        _ listings: Listings, _ table: TableTarget, first: ListingPage?, reserve: ((Int) -> Bool)?,
+        client: (any ConnectedClient)?
+    ) {
+        self.client = client
         self.listings = listings
         self.first = first
         self.reserve = reserve
@@ -68,8 +73,7 @@ final class BucketLayers {
     }
 
     private func fetch(_ query: ListTable, at depth: Int) async throws(OperationError) -> ListingLayer.Page {
-        fetches += 1
-        if fetches % Self.fetchesBetweenYields == 0 { await loop.yield() }
+        try await pace()
         let page: ListingPage
         if let known = first.take() {
             page = known
@@ -78,6 +82,14 @@ final class BucketLayers {
         }
         try note(page.state, at: depth)
         return ListingLayer.Page(entries: page.encodedEntries, isPartial: page.count >= query.limit)
+    }
+
+    /// A page that skips many rows lets other requests have their turn, and ends with its client.
+    private func pace() async throws(OperationError) {
+        fetches += 1
+        guard fetches % Self.fetchesBetweenYields == 0 else { return }
+        await loop.yield()
+        try client?.checkConnected()
     }
 
     /// Fails unless a bucket still has the snapshot and the base with which the listing began.
@@ -153,7 +165,7 @@ final class BucketLayers {
             // It lists only forward, so this keeps the end of the whole range.
             isPartial = false
             while let next = rows.next {
-                guard reserve?(0) ?? true else { throw .disconnected }
+                try await pace()
                 if rows.entries.count > query.limit {
                     rows.entries.removeFirst(rows.entries.count - query.limit)
                     isPartial = true

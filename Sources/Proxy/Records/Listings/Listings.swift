@@ -14,7 +14,7 @@ package struct Listings {
     /// Fails with `notFound` if the snapshot is gone. See `Replicas.listForClient` for the parameters.
     package func list(
         _ table: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
-        sharded: TableHead? = nil, reserve: ((Int) -> Bool)? = nil
+        sharded: TableHead? = nil, reserve: ((Int) -> Bool)? = nil, for client: (any ConnectedClient)? = nil
     ) async throws(OperationError) -> ListingPage {
         var began = loop.eventLoop.now
         var first: ListingPage?
@@ -28,7 +28,7 @@ package struct Listings {
             if query.delimiter.isEmpty || query.includesEvidenceValue { first = page }
         }
         for _ in 0..<Self.maxAttempts {
-            let layers = BucketLayers(self, table, first: first.take(), reserve: reserve)
+            let layers = BucketLayers(self, table, first: first.take(), reserve: reserve, client: client)
             if let page = try await layers.list(query, began: began) { return page }
             began = loop.eventLoop.now
         }
