@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// A record that is reserved for one write, and what it holds meanwhile. Releasing it ends the reservation.
@@ -10,7 +11,17 @@ final class ReservedObject {
         var predecessor: Timestamp?
         var condition: ((ObjectReply?) -> Bool)?
         var needsAllReplicas = false
+        var operation: Operation?
     }
+
+    /// Work whose writes depend on other records too. Where a record would have to be reserved again, its write fails
+    /// with `interrupted`, and the work starts over.
+    final class Operation {
+        /// What its earlier attempts have kept, which a slow copy must not keep again.
+        fileprivate var kept: [(record: PathHash, changed: Timestamp?, epoch: UInt64?)] = []
+    }
+
+    static let interrupted = OperationError(StorageFailure(.busy, "a snapshot has interrupted the write"))
 
     private(set) var target: ObjectTarget
     /// The timestamp of the write to come.
@@ -20,7 +31,8 @@ final class ReservedObject {
     private(set) var reservation: Reservation?
     private var found: RecordLookup?
     private var shown = RecordRead.nothing
-    private let terms: Terms
+    /// `nil` if the record has only been read.
+    private let terms: Terms?
     private let loop: ProxyLoop
 
     /// Well below the time after which replicas drop a reservation.
@@ -54,19 +66,22 @@ final class ReservedObject {
         self.target = target
         self.timestamp = timestamp
         self.found = found.record == nil ? nil : found
-        terms = Terms()
+        terms = nil
     }
 
     deinit { release() }
 
     func release() { reservation.take()?.release() }
 
+    /// Whether the record is that of the bucket's base.
+    var isInherited: Bool { shown.isInherited }
+
     // MARK: Writing
 
     /// Deletes the record, and ends the reservation. Returns `nil` if that had lapsed, and another write has come.
     func delete() async throws(OperationError) -> Timestamp? {
         defer { release() }
-        guard reservation != nil else { return try await loop.records.delete(target) }
+        guard terms != nil else { return try await loop.records.delete(target) }
         return try await write { () async throws(OperationError) in
             let hidesBase = shown.isInherited ? true : try await loop.records.baseHas(target)
             guard hidesBase else { return try await loop.replicas.delete(target, under: reservation) }
@@ -77,7 +92,7 @@ final class ReservedObject {
 
     /// Replaces its head. Returns whether it was reserved, and still held the same body.
     func update(to head: ObjectHead) async throws(OperationError) -> Bool {
-        guard reservation != nil, let base = reply?.dataTimestamp else { return false }
+        guard terms != nil, let base = reply?.dataTimestamp else { return false }
         let time = try await write { () async throws(OperationError) in
             if shown.isInherited {
                 release()
@@ -109,7 +124,7 @@ final class ReservedObject {
         async throws(OperationError) -> Timestamp?
     {
         defer { release() }
-        guard reservation != nil else { return try await loop.records.commitUnreserved(upload, head, at: given) }
+        guard terms != nil else { return try await loop.records.commitUnreserved(upload, head, at: given) }
         return try await write { () async throws(OperationError) in
             if let history = target.containerHistory { upload.restamp(history) }
             return try await upload.commit(target.labeled(head), under: reservation)
@@ -122,10 +137,12 @@ final class ReservedObject {
     /// record is reserved again.
     private func write(_ send: () async throws(OperationError) -> Timestamp?) async throws(OperationError) -> Timestamp?
     {
-        var isHeld = true
+        var isHeld = reservation != nil
         for _ in 0..<loop.limits.maximumWriteRounds {
-            do {
+            do throws(OperationError) {
+                let state = (target.hash, shown.stored?.timestamp, target.containerHistory?.epoch)
                 var isKept = target.frozenHistory?.catalog.seesNothing ?? true
+                if !isKept, let operation = terms?.operation { isKept = operation.kept.contains { $0 == state } }
                 if isHeld, !isKept {
                     let start = loop.eventLoop.now
                     isKept = try await keepWhileReserved()
@@ -134,6 +151,10 @@ final class ReservedObject {
                 if !isHeld {
                     release()
                     if !isKept { try await loop.records.keep(target) }
+                    if let operation = terms?.operation {
+                        operation.kept.append(state)
+                        throw Self.interrupted
+                    }
                     guard try await reserveAgain() else { return nil }
                 }
                 return try await send()
@@ -166,7 +187,7 @@ final class ReservedObject {
     /// Returns `false` if the write must not follow any more: the record has changed, and no condition accepts that.
     private func reserveAgain() async throws(OperationError) -> Bool {
         let attempt = timestamp
-        var terms = terms
+        var terms = terms ?? Terms()
         // A refused attempt may be on a replica, and a read may have spread it.
         terms.condition = terms.condition.map { holds in { $0?.timestamp == attempt || holds($0) } }
         let before = target
@@ -189,13 +210,15 @@ final class ReservedObject {
 
 extension Records {
     /// - Parameter needsMajority: whether to reserve it under eventual consistency too.
-    func reserve(_ target: ObjectTarget, needsMajority: Bool = false) async throws(OperationError) -> ReservedObject {
+    func reserve(_ target: ObjectTarget, needsMajority: Bool = false, for operation: ReservedObject.Operation? = nil)
+        async throws(OperationError) -> ReservedObject
+    {
         guard needsMajority || !target.isEventual else {
             let found = try await lookUp(target)
             let timestamp = loop.timestamps.next(after: found.lastChange)
             return ReservedObject(loop, target, unreserved: found, timestamp: timestamp)
         }
-        return try await reserve(target, ReservedObject.Terms())
+        return try await reserve(target, ReservedObject.Terms(operation: operation))
     }
 
     /// Reserves a record on a majority, in the present epoch. The caller checks whether it meets the condition.

@@ -80,8 +80,14 @@ struct VersionCommit {
         let reserved = try await reserveKey(if: condition)
         // A deletion holds the key's reservation too, so this read sees any that came before the pointer.
         let exists = loop.executor.start { await mayExist(pointer.id, isPending: pending != nil) }
+        let expected = reserved.timestamp
         let time = try await reserved.replace(withEmpty: pointer.head(at: key), checksBucket: true)
-        guard await exists.value else {
+        var isThere = await exists.value
+        // A snapshot has had the key reserved again, and a deletion may have come in between.
+        if isThere, time != expected, !key.isEventual {
+            isThere = await mayExist(pointer.id, isPending: pending != nil)
+        }
+        guard isThere else {
             try await VersionStack(loop, plan).repair(deleted: pointer.id)
             return false
         }

@@ -44,6 +44,7 @@ package final class VersionRemoval {
     private let subject: Subject
     private let reason: Reason
     private let check: DeleteCheck?
+    private let operation = ReservedObject.Operation()
     private var reservedKey: ReservedObject?
     private var reservedVersion: ReservedObject?
     private var attemptStart = NIODeadline.distantPast
@@ -51,6 +52,7 @@ package final class VersionRemoval {
     /// Whether it has passed the checks and has been announced, so that a refusal would no longer be true.
     private var isAnnounced = false
     private var hasRenewed = false
+    private var isFull = false
     /// Whether it has taken the version off the top of the key's stack.
     private var hasPopped = false
     /// Whether a delete marker is to take the version's place.
@@ -76,7 +78,11 @@ package final class VersionRemoval {
         while true {
             defer { release() }
             attemptStart = loop.eventLoop.now
-            if let deletion = try await attempt() { return deletion }
+            do {
+                if let deletion = try await attempt() { return deletion }
+            } catch {
+                guard error == ReservedObject.interrupted else { throw error }
+            }
         }
     }
 
@@ -117,7 +123,7 @@ package final class VersionRemoval {
 
     private func removeAmongVersions(_ id: VersionID) async throws(OperationError) -> Deletion? {
         self.id = id
-        let version = try await loop.records.reserve(plan.key.version(id), needsMajority: needsMajority)
+        let version = try await loop.records.reserve(plan.key.version(id), needsMajority: needsMajority, for: operation)
         reservedVersion = version
         let isPending = version.record?.type.isPending ?? false
         // A write to the key ends its reservation, so the key is reserved and examined again after each one.
@@ -187,8 +193,10 @@ package final class VersionRemoval {
         guard !record.head.isLocked(bypassing: isBypassing, by: loop.timestamps) else { throw refusal(.locked) }
         // The intent of another deletion may be on one replica only.
         let hasOwnIntent = intentTime != nil && record.head.hasDeletionIntent
-        let needsIntent = (plan.lock != nil || uncoversMarker) && !plan.key.isEventual && !wasMarker && !hasOwnIntent
-        if needsIntent, try await storeIntent(on: record, reserved) { return false }
+        // A lock on a base's version is a new record, which no earlier whiteout outranks.
+        let mayGetLock = plan.lock != nil && !reserved.isInherited
+        let needsIntent = (mayGetLock || uncoversMarker) && !plan.key.isEventual && !wasMarker && !hasOwnIntent
+        if needsIntent, !isFull, try await storeIntent(on: record, reserved) { return false }
         if !isAnnounced {
             let time = id == nil ? reserved.timestamp : nil
             try await ObjectEvents(loop, plan).announceDeletion(of: record, version: id, at: time)
@@ -206,6 +214,7 @@ package final class VersionRemoval {
             isStored = try await reserved.update(to: head.with(ObjectHead.deletionIntentItem, Array("1".utf8)))
         } catch {
             guard error.failure?.reason == .full else { throw error }
+            isFull = true
             return false
         }
         if isStored { intentTime = reserved.timestamp } else { try await releaseAndRead(reserved.target) }
@@ -224,7 +233,7 @@ package final class VersionRemoval {
     private func reserveKey() async throws(OperationError) -> ReservedObject {
         keyReservations += 1
         guard keyReservations <= loop.limits.maximumWriteRounds else { throw .contended }
-        let key = try await loop.records.reserve(plan.key, needsMajority: needsMajority)
+        let key = try await loop.records.reserve(plan.key, needsMajority: needsMajority, for: operation)
         reservedKey = key
         current = key.record?.head.currentVersion
         return key

@@ -85,6 +85,20 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func anOperationOnSeveralRecordsStartsOverAfterTheCut() async throws {
+        let cluster = try await Self.cluster()
+        #expect(await cluster.put("o", [1]).isStored)
+        await #expect(throws: ReservedObject.interrupted) {
+            try await cluster.run { loop in
+                let reserved = try await loop.records.reserve(cluster.target("o"), for: ReservedObject.Operation())
+                _ = try await BucketSnapshots(loop, cluster.container()).take()
+                try await reserved.deleteOrFail()
+            }
+        }
+        #expect(await cluster.get("o") == .body([1]))
+        try await cluster.stop()
+    }
+
     @Test func aWriteWithItsOwnTimestampKeepsOnlyWhatItReplaces() async throws {
         let cluster = try await Self.cluster()
         #expect(await cluster.put("o", [1]).isStored)
