@@ -115,6 +115,33 @@ extension StorageServices {
             timestamps: surroundings.timestamps, source: source)
     }
 
+    static func snapshots(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> SnapshotWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(following: containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withItem: SnapshotWorker.item, limit: $2, eventLoop: eventLoop)
+        }
+        return SnapshotWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func fills(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> FillWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.tables(.container, on: $0, from: $1, selectedAs: "fill", limit: 64, eventLoop: eventLoop) {
+                head in
+                FillWorker.concerns(head)
+            }
+        }
+        return FillWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
     static func upgrades(
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings,
         isInMinIOsPlace: @escaping @Sendable () -> Bool

@@ -57,6 +57,8 @@ package final class StorageServices: Sendable {
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
     private let rules: RuleWorker
+    private let snapshots: SnapshotWorker
+    private let fills: FillWorker
     private let upgrades: UpgradeWorker
     private let sharder: ShardWorker
     private let containers: ContainerServer
@@ -206,6 +208,8 @@ package final class StorageServices: Sendable {
         bucketReplication = Self.bucketReplication(of: containers, rings, times, background)
         sharder = Self.sharder(of: containers, sharderRings, times, background)
         rules = Self.rules(of: containers, rings, times, background)
+        snapshots = Self.snapshots(of: containers, rings, times, background)
+        fills = Self.fills(of: containers, rings, times, background)
         upgrades = Self.upgrades(of: containers, rings, times, background) { [subjects, clock = surroundings.clock] in
             subjects.value.withLock { $0 }?.hasMinIORoot(now: UInt64(clamping: clock.seconds)) ?? false
         }
@@ -243,7 +247,7 @@ package final class StorageServices: Sendable {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
-            sharder.control, rules.control, upgrades.control,
+            sharder.control, rules.control, upgrades.control, snapshots.control, fills.control,
         ]
     }
 
@@ -263,6 +267,8 @@ package final class StorageServices: Sendable {
         inventory.start()
         rules.start()
         upgrades.start()
+        snapshots.start()
+        fills.start()
         bucketReplication.start()
         sharder.start()
         if startsBehind {
@@ -293,6 +299,8 @@ package final class StorageServices: Sendable {
         inventory.stop()
         rules.stop()
         upgrades.stop()
+        snapshots.stop()
+        fills.stop()
         bucketReplication.stop()
         sharder.stop()
         containers.use(forwarder: nil)

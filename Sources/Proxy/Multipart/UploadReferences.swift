@@ -68,7 +68,7 @@ struct UploadReferences {
         while true {
             let table = upload.table
             let query = ListTable(table: table.address(0), limit: Self.pageSize, marker: marker, prefix: prefix)
-            let page = try await loop.replicas.page(table, query)
+            let page = try await loop.listings.page(table, query)
             if try await isHeld(byAnyOf: page.rows.map { key.beside($0.name) }) { return true }
             guard let next = page.next else { return false }
             marker = next

@@ -2,17 +2,18 @@ import NIOCore
 import S3Protocol
 package import StorageWire
 
-/// The steps of emptying an account bucket by bucket. They respect object lock.
+/// The steps of emptying an account bucket by bucket. They respect object lock and locked snapshots.
 ///
 /// Each is one page of work, and is safe to repeat. Bound to its event loop.
 package struct AccountPurge {
-    /// A version that must not be deleted.
+    /// A version or a snapshot that must not be deleted.
     package struct Lock: Sendable {
-        package let key: String
+        /// Such as `version of KEY`.
+        package let subject: String
         /// In seconds since 1970; `nil` for a legal hold.
         package let until: Int64?
-        /// Its row, to look at it again.
-        package let row: TableRow
+        /// A version's row, to look at it again.
+        package var rows: [TableRow] = []
     }
 
     /// The outcome of a page of a bucket's rows.
@@ -22,7 +23,7 @@ package struct AccountPurge {
         case end
     }
 
-    private let loop: ProxyLoop
+    let loop: ProxyLoop
     private let account: [UInt8]
 
     private static let (pageSize, width) = (256, 16)
@@ -65,17 +66,18 @@ package struct AccountPurge {
 
     // MARK: Locks
 
-    /// Whether the bucket has object lock or any version. An incoming replica brings its lock into any bucket.
+    /// Whether the bucket has object lock, a locked snapshot or any version. An incoming replica brings its lock into any bucket.
     package func mayHaveLocks(_ bucket: [UInt8]) async throws(OperationError) -> Bool {
         let table = table(bucket)
         let versions = ListTable(table: table.address(0), limit: 1, marker: UploadName.end, endMarker: VersionName.end)
         let page = try await loop.replicas.page(table, versions)
-        return page.state.head?.lock != nil || !page.rows.isEmpty
+        return page.state.head?.lock != nil || !page.rows.isEmpty || snapshotLock(in: page.state.head?.snapshots) != nil
     }
 
-    /// Looks for a locked version among a page of rows.
+    /// Looks for a locked snapshot, and for a locked version among a page of rows.
     package func scan(_ bucket: [UInt8], after marker: [UInt8]) async throws(OperationError) -> Step {
         let page = try await page(of: table(bucket), after: marker)
+        if let lock = snapshotLock(in: page.state.head?.snapshots) { return .locked(lock) }
         if let lock = try await firstLock(among: page.rows, of: bucket) { return .locked(lock) }
         return page.next.map { .more(after: $0) } ?? .end
     }
@@ -83,10 +85,13 @@ package struct AccountPurge {
     /// One of the locks that these rows have now, if any has one.
     package func firstLock(among rows: [TableRow], of bucket: [UInt8]) async throws(OperationError) -> Lock? {
         var found: Lock?
-        try await forEachHead(of: rows, in: bucket) { row, object in
+        // A kept record has the lock that its original once had.
+        try await forEachHead(of: rows.filter { !KeptName.isOne($0.name) }, in: bucket) { row, object in
             guard object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else { return }
             let key = String(decoding: VersionName.decode(row.name)?.object ?? row.name, as: UTF8.self)
-            found = Lock(key: key, until: object.isHeld ? nil : object.retention?.until, row: row)
+            found = Lock(
+                subject: "version of \(key.prefix(200))", until: object.isHeld ? nil : object.retention?.until,
+                rows: [row])
         }
         return found
     }
@@ -97,8 +102,10 @@ package struct AccountPurge {
     {
         let page = try await page(of: table(bucket), after: marker)
         var keys = keys
-        try await forEachHead(of: page.rows, in: bucket) { _, object in
-            keys.add(object, now: loop.timestamps.trustedSeconds)
+        let isFrozen = snapshotLock(in: page.state.head?.snapshots) != nil
+        if page.state.head?.base != nil, isFrozen || page.state.head?.lock != nil { keys.isUncertain = true }
+        try await forEachHead(of: page.rows.filter { isFrozen || !KeptName.isOne($0.name) }, in: bucket) { _, object in
+            keys.add(object, isFrozen: isFrozen, now: loop.timestamps.trustedSeconds)
         }
         return (keys, page.next)
     }
@@ -138,17 +145,30 @@ package struct AccountPurge {
 
     /// Deletes a page of rows with their objects: versions, delete markers and parts alike. Undelivered events move
     /// out first. Deletes the bucket once it has no rows.
-    package func empty(_ bucket: TableRow, after marker: [UInt8]) async throws(OperationError) -> Step {
+    ///
+    /// Its snapshots go first. While forks still need them, it ends without deleting anything.
+    ///
+    /// - Parameter isWanted: a bucket that it rejects stays as it is.
+    package func empty(_ bucket: TableRow, after marker: [UInt8], if isWanted: (TableHead) -> Bool = { _ in true })
+        async throws(OperationError) -> Step
+    {
         let page = try await page(of: table(bucket.name), after: marker)
+        guard page.state.head.map(isWanted) ?? true else { return .end }
+        // A version may have been locked since the scan, or a locked one may have arrived from another site.
+        if let lock = try await firstLock(among: page.rows, of: bucket.name) { return .locked(lock) }
+        let remains: Remains
+        switch try await releaseHistory(of: table(bucket.name), page) {
+        case .locked(let lock): return .locked(lock)
+        case .waiting: return .end
+        case .done(let released): remains = released
+        }
         if page.rows.isEmpty, marker.isEmpty {
             try await remove(bucket, page.state)
             return .end
         }
-        // A version may have been locked since the scan, or a locked one may have arrived from another site.
-        if let lock = try await firstLock(among: page.rows, of: bucket.name) { return .locked(lock) }
         try await keepEvents(among: page.rows, of: bucket.name)
         try await forEach(page.rows, of: bucket.name) { (row, target) async throws(OperationError) in
-            _ = try await loop.records.delete(target, at: row.timestamp.next)
+            _ = try await remains.delete(row, at: target, loop)
         }
         return .more(after: page.next ?? [])
     }

@@ -103,6 +103,8 @@ import Throttling
             "test_a_deny_for_the_author_stops_lists_and_expiry", in: "s3_api/test_s3_inventory.py"),
         "AccountReaper": .unneeded(because: "It finishes deletions that the gate has admitted."),
         "UploadSweeper": .unneeded(because: "It finishes or cleans up after writes that the gate has admitted."),
+        "SnapshotWorker": .unneeded(because: "It frees what the deletions of snapshots and buckets have left."),
+        "FillWorker": .unneeded(because: "It copies into a bucket what that already shows."),
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),

@@ -200,6 +200,30 @@ final class TestCluster: @unchecked Sendable {
         return sweeper
     }
 
+    /// A pass of `bucket-fill` and then one of `snapshots` over all devices, so many seconds from now. Returns their errors.
+    @discardableResult
+    func tendSnapshots(after seconds: Int = 0) async throws -> [String] {
+        let (servers, cluster, eventLoop) = (containers, cluster, eventLoop)
+        let timestamps = TimestampSource(tieBreak: 96) { Clock.ticks(skew: seconds * 100_000) }
+        // Only the first replica's node works, and it may not have the latest head yet.
+        _ = await commits {}
+        let source = TableSource(
+            devices: { servers.indices.map { UInt16($0) } },
+            page: { servers[Int($0)].containers(on: $0, from: $1, withItem: SnapshotWorker.item, limit: 100, eventLoop: eventLoop) },
+            cluster: { cluster }, limits: Self.limits)
+        let fills = FillWorker(eventLoop: eventLoop, workers: workers, interval: .hours(1), timestamps: timestamps, source: source)
+        let snapshots = SnapshotWorker(eventLoop: eventLoop, workers: workers, interval: .hours(1), timestamps: timestamps, source: source)
+        fills.start()
+        snapshots.start()
+        defer {
+            fills.stop()
+            snapshots.stop()
+        }
+        try await fills.run().get()
+        try await snapshots.run().get()
+        return [fills.control, snapshots.control].map(\.status.lastError).filter { !$0.isEmpty }
+    }
+
     func stop() async throws {
         for replicator in replicators { replicator.stop() }
         for log in logs { log.close() }

@@ -90,7 +90,7 @@ extension ListingRepair.Report {
         JSONValue(fields: [
             "bucket": bucket.path, "lost": losses.map(\.rawValue), "objects": objects, "bytes": bytes, "rows": rows,
             "removed": removed, "removed_keys": removedKeys, "other_policy": otherPolicy, "gone": isGone,
-            "unlisted": unlisted, "unlisted_keys": unlistedKeys,
+            "unlisted": unlisted, "unlisted_keys": unlistedKeys, "snapshots": snapshots,
         ])
     }
 
@@ -101,6 +101,7 @@ extension ListingRepair.Report {
         if losses.contains(.table) {
             lines.append("  Its settings were lost. Set its access rules, encryption and lifecycle rules again.")
         }
+        if !snapshots.isEmpty { lines.append("  Restored its snapshots: \(snapshots.joined(separator: ", "))") }
         if otherPolicy > 0 {
             lines.append("  \(otherPolicy) object(s) of an earlier bucket are in another policy, and stay unlisted.")
             lines.append("  To get them back, delete this bucket, create it in their policy, and repair it again.")

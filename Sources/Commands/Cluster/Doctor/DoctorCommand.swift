@@ -123,13 +123,17 @@ private struct Diagnosis {
             diagnoses += try StateReport.findings(
                 of: nodes, CallClient(client.client, in: directory), data: options.data)
             diagnoses += UnfinishedTransfers.findings(data: options.data)
+            let ofWorkers = [
+                DeniedRules.findings, UnprotectedLocks.findings, SlashKeys.findings, SnapshotHealth.findings,
+            ]
+            .flatMap { $0(workers) }
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings + diagnoses
                 + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
                 + ListingHealth.findings(map: map, nodes: nodes, data: options.data)
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
                 + UnknownPolicies(map: map, client: client).findings(nodes: nodes)
                 + ReplicationHealth.findings(map: map, data: options.data)
-                + DeniedRules.findings(workers) + UnprotectedLocks.findings(workers) + SlashKeys.findings(workers)
+                + ofWorkers
                 + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
         }
     }

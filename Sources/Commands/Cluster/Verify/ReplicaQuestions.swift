@@ -64,7 +64,9 @@ package final class ReplicaQuestions {
             guard case .table(let table) = reply else { return nil }
             return table.head.flatMap { try? TableHead(decoding: $0) }
         }
-        return heads.max { $0.created < $1.created }
+        guard var merged = heads.first else { return nil }
+        for head in heads.dropFirst() { merged.merge(head) }
+        return merged
     }
 
     /// Which ring places a name.

@@ -20,6 +20,9 @@ package final class Verification {
     /// Whether each object so far was sound, so that one that is both listed and pointed to is read once.
     private var verified: [PathHash: Bool] = [:]
     private var policies: [[[UInt8]]: Int] = [:]
+    /// By account and container, the heads of those that have been looked at.
+    var bucketHeads: [[[UInt8]]: TableHead?] = [:]
+    private var walked: Set<[[UInt8]]> = []
     private var unknownPolicies: Set<Int> = []
 
     /// Of `verified` and of `policies`. Beyond it, some objects are read and counted again.
@@ -54,18 +57,34 @@ package final class Verification {
     }
 
     private func container(_ account: [UInt8], _ container: [UInt8]) throws -> Bool {
-        try rows(.container, account, container).forEach { _ = try object($0, account, container) }
+        guard walked.insert([account, container]).inserted else { return true }
+        let isKnown = try rows(.container, account, container).forEach { _ = try object($0, account, container) }
+        // Most of a fork is in its parent, which its account may no longer list.
+        guard let parent = try bucketHead(account, container)?.base?.parent else { return isKnown }
+        if try missesSnapshot(parent) {
+            report.add(
+                ObjectName(account, container, []), [], [], problem: "the snapshot that it is a fork of is missing")
+        } else {
+            _ = try self.container(parent.account, parent.container)
+        }
+        return isKnown
     }
 
-    /// An object with all its versions.
-    private func key(_ name: ObjectName) throws -> Bool {
+    /// An object with all its versions, also in snapshots and in a fork's parent.
+    private func key(_ name: ObjectName, depth: UInt8 = 0) throws -> Bool {
         let container = try questions.head(name.account, name.container)
         var exists = try object(name, policy: Int(container?.policy ?? 0)).exists
-        guard container?.value(of: "X-Versions-Enabled") != nil else { return exists }
-        var versions = rows(.container, name.account, name.container)
-        versions.prefix = VersionName.prefix(of: name.object)
-        _ = try versions.forEach { if try object($0, name.account, name.container).exists { exists = true } }
-        return exists
+        var prefixes = container?.value(of: "X-Versions-Enabled") == nil ? [] : [VersionName.prefix(of: name.object)]
+        if container.flatMap({ BucketHistory(of: $0) }) != nil {
+            prefixes += prefixes.map { KeptName.prefix + $0 } + [KeptName.prefix(of: name.object)]
+        }
+        for prefix in prefixes {
+            var others = rows(.container, name.account, name.container)
+            others.prefix = prefix
+            _ = try others.forEach { if try object($0, name.account, name.container).exists { exists = true } }
+        }
+        guard let parent = container?.base?.parent, depth < BucketBase.maxDepth else { return exists }
+        return try key(ObjectName(parent.account, parent.container, name.object), depth: depth + 1) || exists
     }
 
     func object(_ row: TableRow, _ account: [UInt8], _ container: [UInt8], depth: Int = 0) throws -> Outcome {

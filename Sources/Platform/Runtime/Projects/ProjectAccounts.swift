@@ -201,7 +201,7 @@ package final class ProjectAccounts: Sendable {
             case .scanning: bucket.reason?.append(" It stays if a version turns out to be locked.")
             case .locked(let lock):
                 let how = lock.until.map { "is locked until \(Moment.text($0))" } ?? "has a legal hold"
-                bucket.mark(.keep, "A version of \(lock.key.prefix(200)) \(how).")
+                bucket.mark(.keep, "A \(lock.subject) \(how).")
             }
             return bucket
         }
@@ -211,7 +211,7 @@ package final class ProjectAccounts: Sendable {
     private func scan(_ bucket: [UInt8], of account: [UInt8], goesOn: () -> Bool) throws -> Progress {
         var state = remembered(bucket, of: account) ?? .scanning(after: [])
         if case .locked(let old) = state {
-            let lock = try run(in: account) { try await $0.firstLock(among: [old.row], of: bucket) }
+            let lock = try run(in: account) { try await $0.firstLock(among: old.rows, of: bucket) }
             state = lock.map { .locked($0) } ?? .scanning(after: [])
             remember(state, bucket, of: account)
         }

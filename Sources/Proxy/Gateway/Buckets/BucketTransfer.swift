@@ -193,7 +193,7 @@ package final class BucketTransfer {
         (report.objects, report.bytes) = (0, 0)
         // Swift 6.2 would run a local function off the event loop.
         let visit: (TableRow) async throws(OperationError) -> Void = { [self] row async throws(OperationError) in
-            guard plan.takes(rowNamed: row.name) else { return }
+            guard KeptName.isFrozen(row.name), !row.label.isWhiteout else { return }
             guard let object = try await TransferredObject(loop, place(row.name, in: source, row.policy)) else {
                 if !row.isPending { copied += 1 }
                 return
@@ -272,7 +272,7 @@ package final class BucketTransfer {
         while rounds < 2 * Self.maxPasses {
             switch try await purge.empty(row, after: marker) {
             case .more(let next): marker = next
-            case .locked(let lock): throw OperationError(StorageFailure(.refused, "a version of \(lock.key) is locked"))
+            case .locked(let lock): throw OperationError(StorageFailure(.refused, "a \(lock.subject) is locked"))
             case .end:
                 guard try await head(of: table) != nil else { return }
                 marker = []

@@ -43,6 +43,17 @@ struct TransferPlan {
         }
         if head.storedItem(S3Item.replication) != nil { refuse("It is replicated: delete its replication rules.") }
         if head.storedItem(TableHead.syncTo) != nil { refuse("It is synced: remove X-Container-Sync-To.") }
+        if head.snapshots.snapshots.contains(where: { !$0.forks.isEmpty }) {
+            refuse("It has forks: delete them first.")
+        }
+        if !head.snapshots.visible.isEmpty || head.snapshots.isUnreadable {
+            refuse("It has snapshots: delete them first.")
+        }
+        switch head.base {
+        case .snapshot?: refuse("It is a fork, and reads from its parent: copy its objects to a new bucket.")
+        case .foreign?, .filled?: refuse("It is being filled: wait until that has ended.")
+        case nil: break
+        }
         if Versioning(head).isArchive { refuse("Its old versions are in another container.") }
         if case .named(let key)? = head.encryption, !Encryption.isOwnKey(key) {
             refuse("Its default encryption names a key of the old owner: change that.")
@@ -57,12 +68,6 @@ struct TransferPlan {
 
     mutating func refuse(_ reason: String) {
         if obstacles.count < Self.maxObstacles { obstacles.insert(reason) }
-    }
-
-    /// Whether a row's object goes along. Queued events and the state of replication do not.
-    func takes(rowNamed name: [UInt8]) -> Bool {
-        !name.starts(with: [0, 0])
-            || [UploadName.uploads, UploadName.parts, UploadName.completed].contains { name.starts(with: $0) }
     }
 
     /// Returns the head of an object's copy.

@@ -6,16 +6,17 @@ package struct LockedKeys: Sendable {
     /// Of parts and other hidden bodies, which have no lock of their own.
     private var ofParts: Set<String> = []
     private var hasLockedUpload = false
-    private var isUncertain = false
+    var isUncertain = false
 
     package init() {}
 
     /// `nil` if a locked version has bytes that may be in another bucket, or an encryption that is not known here.
     package var ids: Set<String>? { isUncertain ? nil : hasLockedUpload ? ofLocked.union(ofParts) : ofLocked }
 
-    mutating func add(_ object: ObjectHead, now: Int64) {
+    /// - Parameter isFrozen: whether a locked snapshot may have it.
+    mutating func add(_ object: ObjectHead, isFrozen: Bool = false, now: Int64) {
         let lock = object.bodyLock
-        guard object.isLocked(bypassing: false, now: now) else {
+        guard isFrozen || object.isLocked(bypassing: false, now: now) else {
             let isPart = object.object.first == 0 && VersionName.decode(object.object) == nil
             if isPart, let id = lock?.keyID { ofParts.insert(id) }
             return

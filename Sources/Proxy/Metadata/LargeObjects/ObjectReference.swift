@@ -114,6 +114,9 @@ extension ObjectName {
 
     /// The full name, with the hidden names of versions and parts spelled out.
     package var label: String {
+        if let (name, _) = KeptName.split(object) {
+            return ObjectName(account, container, name).label + " (in a snapshot)"
+        }
         if object.starts(with: UploadName.parts) {
             let id = Self.text(Array(object.dropFirst(UploadName.parts.count).prefix { $0 != 0 }))
             let number = SegmentCopies.isCopy(object) ? nil : UploadName.number(ofPart: object)

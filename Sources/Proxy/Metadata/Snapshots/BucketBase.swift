@@ -70,7 +70,7 @@ extension TableHead {
     package var isFork: Bool { storedItem(Self.ancestorsName) != nil }
 
     /// The buckets that a fork descends from, its parent first. It keeps their names after its fill.
-    var ancestors: [[UInt8]] {
+    package var ancestors: [[UInt8]] {
         storedItem(Self.ancestorsName)?.split(separator: UInt8(ascii: "/")).map(Array.init) ?? []
     }
 

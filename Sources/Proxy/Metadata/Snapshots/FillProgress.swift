@@ -7,9 +7,10 @@ package import StorageWire
 package struct FillProgress: Equatable, Sendable {
     /// The bucket needs its base for no stored name up to this one.
     package private(set) var marker: [UInt8] = []
-    /// Of the base, up to `marker`. Versions and parts count as bytes only.
+    /// Of the base, up to `marker`.
     package private(set) var objects: Int64 = 0
-    package private(set) var bytes: Int64 = 0
+    /// Whether a whole pass has ended, and has met objects that cannot be read.
+    package var isStuck = false
     /// Of the bucket's generation and base, so that a late note does not count for another bucket of this name.
     private let digest: UInt64
 
@@ -25,24 +26,22 @@ package struct FillProgress: Equatable, Sendable {
         digest = sum.value
         var reader = WireReader(ByteBuffer(bytes: head.storedItem(Self.item) ?? []))
         guard (try? reader.integer(UInt8.self)) == Self.version, (try? reader.integer(UInt64.self)) == sum.value,
-            let objects = try? reader.integer(Int64.self), let bytes = try? reader.integer(Int64.self),
+            let objects = try? reader.integer(Int64.self), let isStuck = try? reader.flag(),
             let marker = try? reader.shortBytes()
         else { return }
         self.marker = marker
         self.objects = objects
-        self.bytes = bytes
+        self.isStuck = isStuck
     }
 
-    /// Notes that these rows are done, and all other names up to `end`.
-    mutating func advance(over rows: [TableRow], to end: [UInt8]) {
+    mutating func advance(to end: [UInt8], objects more: Int64) {
         marker = end
-        objects &+= rows.reduce(0) { $0 &+ $1.count }
-        bytes &+= rows.reduce(0) { $0 &+ $1.bytes }
+        objects &+= more
     }
 
     var header: ObjectHead.Header {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.version, digest, objects, bytes)
+        buffer.writeMultipleIntegers(Self.version, digest, objects, UInt8(isStuck ? 1 : 0))
         buffer.writeShortBytes(marker)
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
     }

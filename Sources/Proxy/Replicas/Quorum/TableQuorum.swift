@@ -101,16 +101,19 @@ package struct TableQuorum: Sendable {
         if state.isSharded { state.areSumsAgreed = false }
         let reopening = head?.closure == nil ? head?.closureItem : nil
         let versioning = head?.versioningItem
+        let base = head?.baseItem
         // The new one of two replicas votes before it has the head, and a change needs both.
         let hasStart = head.map { $0.start != nil || reopening != nil || replies.count == 2 && $0.put > $0.deleted }
-        if let head, hasStart == true || versioning != nil {
+        if let head, hasStart == true || versioning != nil || base != nil {
             let heads = try replies.compactMap { $0?.head }.map { encoded throws(WireError) in
                 try TableHead(decoding: encoded)
             }
             state.isStartKnown =
                 hasStart != true
                 || heads.count { $0.start == head.start && (reopening == nil || $0.closureItem == reopening) } >= majority
-            state.isVersioningKnown = versioning == nil || heads.count { $0.versioningItem == versioning } >= majority
+            state.isVersioningKnown =
+                (versioning == nil || heads.count { $0.versioningItem == versioning } >= majority)
+                && (base == nil || heads.count { $0.baseItem == base } >= majority)
         }
         if floor > .never { state.agreedFloor = agreedFloor }
         return state
@@ -135,6 +138,9 @@ extension TableHead {
     private static let versioningName = Array("X-Versions-Enabled".utf8)
 
     fileprivate var versioningItem: Item? { metadata.first { $0.name == Self.versioningName } }
+
+    /// A proxy that knows of a base's end leaves no whiteouts, so no other may go on reading from that base.
+    fileprivate var baseItem: Item? { metadata.first { $0.name.equals("s3-base") && !$0.value.isEmpty } }
 }
 
 extension TableReply {

@@ -48,7 +48,7 @@ final class IdleUploadSweep {
         var next = now + expiry
         while let page = await walk.list(bucket, query.within(bucket.shareRange)) {
             for row in page.rows where row.timestamp > since && row.storedType?.isMove != true && !walk.isStopped {
-                guard let (key, id) = UploadName.decode(row.name),
+                guard !row.label.isWhiteout, let (key, id) = UploadName.decode(row.name),
                     rules?.abortion(of: key, begun: row.timestamp.seconds) == nil,
                     let plan = facts.ownPlan(for: key, in: walk.loop.cluster)
                 else { continue }

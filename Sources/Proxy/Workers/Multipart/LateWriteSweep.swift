@@ -32,18 +32,19 @@ struct LateWriteSweep {
             mayBeLateWrite(row, deleted: facts.head.deleted)
         else { throw Self.doubt }
         // A locked version can only have been missing from the deletion's listing because disks were lost.
-        if let object = try await loop.records.find(target)?.head,
+        if !KeptName.isOne(row.name), let object = try await loop.records.find(target)?.head,
             object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
         {
             throw Self.doubt
         }
         // A write to a new bucket of this name is later, and stays.
-        try await loop.records.delete(target.forDeletion, at: row.timestamp.next)
+        try await loop.records.discard(target.forDeletion, at: row.timestamp.next)
     }
 
     /// Anything newer may belong to a later bucket whose head was lost. The workers' notes are nobody's data.
     private func mayBeLateWrite(_ row: TableRow, deleted: Timestamp) -> Bool {
-        let isNote = row.name.lexicographicallyPrecedes(UploadName.end) && !row.name.starts(with: UploadName.parts)
+        let isData = row.name.starts(with: UploadName.parts) || KeptName.isOne(row.name)
+        let isNote = row.name.lexicographicallyPrecedes(UploadName.end) && !isData
         return isNote || row.timestamp.seconds <= deleted.seconds + Self.skewSeconds
     }
 }

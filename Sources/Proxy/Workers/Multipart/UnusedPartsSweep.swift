@@ -6,13 +6,12 @@ import StorageWire
 ///
 /// Every such upload has left a marker (`CompletedUpload`). The sweep compares the markers with the listing, which says
 /// which upload each object has come from. Before it deletes anything, it asks the objects themselves
-/// (`UploadReferences`).
+/// (`UploadReferences`). It takes only the bucket's own markers: those of its base follow with the fill.
 struct UnusedPartsSweep {
     let walk: ContainerWalk
     let control: WorkerControl
     let bucket: TableTarget
-    /// The bucket's storage policy.
-    let policy: UInt8
+    let facts: ContainerFacts
 
     private struct Marker {
         let name: [UInt8]
@@ -42,25 +41,23 @@ struct UnusedPartsSweep {
             table: bucket.address(0), limit: Self.pageSize, marker: UploadName.completed, prefix: UploadName.completed)
         var isClean = true
         while let page = await walk.list(bucket, query.within(bucket.shareRange)) {
+            // The objects have to be asked with the base that the bucket has now.
+            guard page.state.head?.base == facts.base else { return false }
             let now = loop.timestamps.trustedSeconds
-            let markers = page.rows.compactMap(Marker.init)
-            guard let last = markers.last else { return isClean }
+            let markers = page.rows.filter { !$0.label.isWhiteout }.compactMap(Marker.init)
             guard let unlisted = await findUnlisted(markers) else { return false }
             let garbage = await confirmUnused(unlisted.filter { $0.endOfGrace ?? now <= now }, now: now)
             for marker in garbage {
                 guard await deleteUpload(of: marker) else { return false }
             }
             isClean = isClean && garbage.count == unlisted.count
-            query.marker = last.name
+            guard let next = page.next else { return isClean }
+            query.marker = next
         }
         return false
     }
 
-    private func target(_ name: [UInt8]) -> ObjectTarget? {
-        ObjectTarget(
-            cluster: loop.cluster, policy: policy, account: bucket.account, container: bucket.container,
-            containerHash: bucket.hash, object: name)
-    }
+    private func target(_ name: [UInt8]) -> ObjectTarget? { facts.target(name, in: loop.cluster) }
 
     // MARK: Finding unused parts
 
@@ -94,7 +91,8 @@ struct UnusedPartsSweep {
         var ids: Set<[UInt8]> = []
         while let range = left.first {
             if query.marker.lexicographicallyPrecedes(range.after) { query.marker = range.after }
-            guard let page = await walk.list(bucket, hidesVersions ? query.withoutVersions : query) else { return nil }
+            guard let page = await walk.list(bucket, hidesVersions ? query.withoutVersions : query, isStored: false)
+            else { return nil }
             ids.formUnion(page.rows.compactMap(id))
             guard let next = page.next else { break }
             query.marker = next
@@ -124,7 +122,7 @@ struct UnusedPartsSweep {
     private func deleteUpload(of marker: Marker) async -> Bool {
         let parts = ListTable(
             table: bucket.address(0), limit: ListTable.maximumLimit, prefix: UploadName.parts(of: marker.id))
-        while let rows = await walk.list(bucket, parts)?.rows, await delete(rows.map(\.name)) {
+        while let rows = await walk.list(bucket, parts, isStored: false)?.rows, await delete(rows.map(\.name)) {
             if rows.count < parts.limit { return await delete([marker.name]) }
         }
         return false

@@ -71,7 +71,8 @@ package final class UploadSweeper: @unchecked Sendable {
             return
         }
         control.note(activity: "comparing \(bucket.path)")
-        let isClean = await UnusedPartsSweep(walk: walk, control: control, bucket: bucket, policy: head.policy).run()
+        let facts = ContainerFacts(of: bucket.hash, head: head)
+        let isClean = await UnusedPartsSweep(walk: walk, control: control, bucket: bucket, facts: facts).run()
         if swept.count >= Self.maxRemembered { swept.removeAll() }
         let rest = TimeAmount.nanoseconds((walk.eventLoop.now - began).nanoseconds * Self.restFactor)
         swept[bucket.shareHash] = (isClean ? state.lastChange : .never, walk.eventLoop.now + rest)

@@ -139,12 +139,12 @@ package final class AccountReaper: @unchecked Sendable {
         await remove(emptied: row, state, of: account)
     }
 
-    /// Whether no version is locked. Otherwise the container stays whole, since that version's parts are rows too.
+    /// Whether no version or snapshot is locked. Otherwise the container stays whole, since that version's parts are rows too.
     private func isUnlocked(_ container: TableTarget) async -> Bool {
         do {
             guard let lock = try await findLock(in: container) else { return true }
-            if locks.count < Self.maxLocks { locks[container.hash] = lock.row }
-            let reason = StorageFailure(.refused, "the container stays while a version of \(lock.key) is locked")
+            if locks.count < Self.maxLocks { locks[container.hash] = lock.rows.first }
+            let reason = StorageFailure(.refused, "the container stays while a \(lock.subject) is locked")
             note(OperationError(reason), container)
         } catch {
             note(error, container)
@@ -195,10 +195,10 @@ package final class AccountReaper: @unchecked Sendable {
         var isAnyLeft = false
         while !isStopped {
             let container = table(name, in: account)
-            guard let page = await pageToRemove(of: container, after: marker) else { return nil }
+            guard let (page, remains) = await pageToRemove(of: container, after: marker) else { return nil }
             guard !page.rows.isEmpty else { return marker.isEmpty ? page.state : nil }
             await loop.runSteps(page.rows.count, width: Self.objectsAtOnce, pacedBy: control) { [self] index in
-                if await !remove(page.rows[index], from: container) { isAnyLeft = true }
+                if await !remove(page.rows[index], from: container, remains) { isAnyLeft = true }
             }
             guard page.next != nil || !isAnyLeft else { return nil }
             // After the last page it starts over, because only a container that is seen to be empty is deleted.
@@ -207,13 +207,17 @@ package final class AccountReaper: @unchecked Sendable {
         return nil
     }
 
-    /// A page whose undelivered events have been moved out of the container; `nil` if that is not possible now.
-    private func pageToRemove(of container: TableTarget, after marker: [UInt8]) async -> TablePage? {
+    /// A page that no snapshot or fork needs, and whose undelivered events have been moved out of the container; `nil`
+    /// if that is not possible now.
+    private func pageToRemove(of container: TableTarget, after marker: [UInt8]) async -> (
+        TablePage, AccountPurge.Remains
+    )? {
         guard let page = await page(of: container, after: marker, limit: Self.objectsPage) else { return nil }
         do {
-            try await AccountPurge(loop, account: container.account).keepEvents(
-                among: page.rows, of: container.container)
-            return page
+            let purge = AccountPurge(loop, account: container.account)
+            guard case .done(let remains) = try await purge.releaseHistory(of: container, page) else { return nil }
+            try await purge.keepEvents(among: page.rows, of: container.container)
+            return (page, remains)
         } catch {
             note(error, container)
             return nil
@@ -221,10 +225,10 @@ package final class AccountReaper: @unchecked Sendable {
     }
 
     /// Returns whether the row's object has been deleted.
-    func remove(_ row: TableRow, from container: TableTarget) async -> Bool {
+    func remove(_ row: TableRow, from container: TableTarget, _ remains: AccountPurge.Remains = .init()) async -> Bool {
         guard !isStopped, let object = target(row.name, policy: row.policy, in: container) else { return false }
         do {
-            guard try await loop.records.delete(object, at: row.timestamp.next) != nil else { return false }
+            guard try await remains.delete(row, at: object, loop) else { return false }
             _ = control.step(1)
             return true
         } catch {

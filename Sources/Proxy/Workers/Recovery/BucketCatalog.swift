@@ -175,7 +175,9 @@ package final class BucketCatalog: Sendable {
             return try await loop.records.find(place)?.head.item(BucketIndexNames.owner)
         }
         return zip(states, owners).map { state, owner in
-            guard state.isLive, let head = state.head else { return (nil, state.head?.isDeletedAccount == true) }
+            guard state.isLive, let head = state.head, !head.isRetired else {
+                return (nil, state.head?.isDeletedAccount == true)
+            }
             var entry = CatalogEntry(head)
             guard !entry.isAccount else { return (entry, false) }
             entry.policy = cluster.policyName(head.policy)

@@ -22,6 +22,9 @@ final class BucketRebuild {
     private var hasVersions = false
     private var hasLocks = false
     private var hasOwnLocks = false
+    /// Of a head that is lost, and the highest epoch that a record names.
+    private let lostCatalog: CatalogCopy?
+    private var epoch: UInt64 = 0
 
     private static let versioningItem = Array("X-Versions-Enabled".utf8)
 
@@ -37,12 +40,36 @@ final class BucketRebuild {
         layout = before.layout
         lostShards = before.lostShards
         report = ListingRepair.Report(bucket: name)
+        lostCatalog = try Self.findLostCatalog(of: name, before.root, proxy)
         if before.isLayoutLost {
             try replaceLayout(retiring: shards)
         } else if before.isDetached {
             try merge([ShardState(table: ShardLayout.root, stage: .retired)])
         }
     }
+
+    private static func findLostCatalog(of name: BucketName, _ root: TableState, _ proxy: BlockingProxy) throws
+        -> CatalogCopy?
+    {
+        let head = root.wasCreated ? root.head : nil
+        guard
+            head == nil
+                || root.isLive
+                    && (head?.storedItem(CatalogCopy.mark.name) == nil || head?.snapshots.isUnreadable == true)
+        else { return nil }
+        let copies: [CatalogCopy?] = try proxy.map(head.map { [$0.policy] } ?? proxy.cluster.policies.map(\.index)) {
+            loop, policy in
+            let place = ObjectTarget(
+                cluster: loop.cluster, policy: policy, account: name.account, container: name.container,
+                object: CatalogCopy.name)
+            guard let place else { return nil }
+            return try await loop.replicas.catalogCopy(at: place)
+        }
+        return copies.compactMap(\.self).first { copy in head.map(copy.isMissing) ?? true }
+    }
+
+    /// Forks still need a retired bucket, although its account has its deletion.
+    private var isDeleted: Bool { before.isDeleted && lostCatalog?.isRetired != true }
 
     /// Whether proxies have to learn of new tables before the scan begins.
     var hasNewRoutes: Bool { before.isLayoutLost || before.isDetached }
@@ -69,7 +96,7 @@ final class BucketRebuild {
 
     /// Lists objects that a scan of a storage policy has found on one replica, if they still exist.
     func add(_ found: [ObjectScan.Object], policy: UInt8) throws {
-        guard !before.isDeleted else { return }
+        guard !isDeleted else { return }
         let own = self.own(found, policy: policy)
         report.otherPolicy += found.count - own.count
         let objects = try read(own.map(\.head.object), policy: policy).enumerated().compactMap { index, reading in
@@ -91,6 +118,7 @@ final class BucketRebuild {
     private func learn(from object: ObjectScan.Object, policy: UInt8) {
         let head = object.head
         oldest = min(oldest, object.timestamp)
+        epoch = max(epoch, head.label.epoch, KeptName.split(head.object)?.until ?? 0)
         if UploadName.policy(of: head.object) == nil, newest?.timestamp ?? .never < object.timestamp {
             newest = (object.timestamp, policy)
         }
@@ -109,8 +137,8 @@ final class BucketRebuild {
                 cluster: loop.cluster, policy: policy, account: name.account, container: name.container, object: object)
             guard let target else { return .failure(StorageFailure(.noDevice, "no such policy")) }
             do throws(OperationError) {
-                let record = try await loop.records.newestHead(target)
-                return .success(record.map { ObjectScan.Object(head: $0.head, timestamp: $0.reply.timestamp) })
+                let record = try await loop.replicas.storedRecord(at: target)
+                return .success(record.map { ObjectScan.Object(head: $0.head, timestamp: $0.timestamp) })
             } catch {
                 guard let failure = error.failure, failure.reason == .corrupt else { throw error }
                 return .failure(failure)
@@ -133,17 +161,25 @@ final class BucketRebuild {
     /// - Returns: whether there is such a bucket.
     func finish() throws -> Bool {
         report.losses = before.losses(hasObjects: newest != nil, now: began)
+        if lostCatalog != nil, !isDeleted, !report.losses.contains(.table) { report.losses.append(.table) }
         try merge(lostShards.map(state(ofLost:)))
         // A client may have created it since.
         if report.losses.contains(.table), try !proxy.state(of: before.target).wasCreated { try restoreTable() }
         let root = try proxy.state(of: before.target)
-        guard root.wasCreated, let head = root.head, !before.isDeleted else { return false }
+        guard root.wasCreated, var head = root.head, !isDeleted else { return false }
+        if let lostCatalog {
+            if lostCatalog.isMissing(from: head) {
+                head = lostCatalog.restored(in: head, epoch: epoch, at: try proxy.now())
+                try restore(head)
+            }
+            report.snapshots = head.snapshots.visible.map(\.name)
+        }
         try protect(head)
         let counted = try proxy.now()
         var isLive = false
         try proxy.forEachPage(of: before.target, includesDeleted: true) { page in
             isLive = page.state.isLive
-            try prune(page.rows.filter { !$0.deleted }, policy: head.policy)
+            try prune(page.rows.filter { !$0.deleted }, policy: head.policy, hasBase: head.base != nil)
             try revive(page.rows.filter(\.deleted), policy: head.policy)
         }
         guard isLive else { return false }
@@ -200,6 +236,10 @@ final class BucketRebuild {
             account: name.account, container: name.container,
             policy: newest?.policy ?? before.accountRow?.policy ?? proxy.cluster.defaultPolicy.index, created: oldest,
             put: now, metadata: items)
+        try restore(lostCatalog?.restored(in: head, epoch: epoch, at: now, mayRetire: true) ?? head)
+    }
+
+    private func restore(_ head: TableHead) throws {
         let target = before.target
         try proxy.run { try await $0.replicas.restore(target, head, undoing: .never) }
     }
@@ -219,7 +259,7 @@ final class BucketRebuild {
         try deliver(rows)
     }
 
-    private func prune(_ rows: [TableRow], policy: UInt8) throws {
+    private func prune(_ rows: [TableRow], policy: UInt8, hasBase: Bool) throws {
         var gone: [TableRow] = []
         var readings = try read(rows.map(\.name), policy: policy)
         // An older version of an object may have outlived the one that its row describes.
@@ -230,9 +270,12 @@ final class BucketRebuild {
             actual.timestamp = row.timestamp.overruled(by: stored.timestamp)
             corrected[row.name] = actual
         }
-        // A key is gone with its current version. No older one takes its place unasked.
+        // A key is gone with its current version. No older one takes its place unasked. The version of a kept key, or of
+        // one in a bucket with a base, may be under another name.
         let pointers: [(index: Int, version: [UInt8])] = rows.indices.compactMap { index in
-            guard case .success(let key?) = readings[index], let id = key.head.currentVersion else { return nil }
+            guard case .success(let key?) = readings[index], let id = key.head.currentVersion, !hasBase,
+                !KeptName.isOne(rows[index].name)
+            else { return nil }
             return (index, VersionName.encode(rows[index].name, id))
         }
         for (pointer, version) in zip(pointers, try read(pointers.map(\.version), policy: policy)) {
@@ -247,7 +290,7 @@ final class BucketRebuild {
             } else {
                 let row = corrected[row.name] ?? row
                 report.rows += 1
-                report.objects += row.count
+                report.objects += row.label.isWhiteout ? 0 : row.count
                 report.bytes += row.bytes
             }
         }

@@ -26,6 +26,8 @@ package struct ListingRepair {
         package var otherPolicy = 0
         /// Whether nothing was left of it but its entry in an account of unknown name, which has been removed.
         package var isGone = false
+        /// Those that it has again, after the loss of its head.
+        package var snapshots: [String] = []
 
         private static let maxNames = 1_000
 
@@ -42,9 +44,11 @@ package struct ListingRepair {
         }
 
         private static func note(_ name: [UInt8], in keys: inout [String]) {
+            let kept = KeptName.split(name)?.name
+            let name = kept ?? name
             guard keys.count < maxNames, !name.lexicographicallyPrecedes(UploadName.end) else { return }
             let version = VersionName.decode(name).map { $0.object + Array("?versionId=".utf8) + $0.id.s3Text }
-            keys.append(BucketName.printable(version ?? name))
+            keys.append(BucketName.printable(version ?? name) + (kept == nil ? "" : " (in a snapshot)"))
         }
     }
 

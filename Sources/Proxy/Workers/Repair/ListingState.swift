@@ -61,7 +61,9 @@ struct ListingState {
     /// - Parameter hasObjects: whether an object of the bucket was found before its tables were read.
     func losses(hasObjects: Bool, now: Timestamp) -> [ListingLoss] {
         guard root.wasCreated || !isDeleted && (hasObjects || accountRow != nil) else { return [] }
-        let isEstablished = root.head.map { $0.put > $0.deleted && $0.put.seconds + Self.creationSeconds < now.seconds }
+        let isEstablished = root.head.map {
+            $0.put > $0.deleted && !$0.isUnlisted && $0.put.seconds + Self.creationSeconds < now.seconds
+        }
         let isUnlisted = accountRow == nil && isEstablished == true && account.head?.isDeletedAccount != true
         let found: [(Bool, ListingLoss)] = [
             (!root.wasCreated, .table), (isLayoutLost || isDetached && root.wasCreated, .layout),

@@ -1,0 +1,42 @@
+import Monitoring
+import Proxy
+import StorageWire
+
+/// What `ringfort doctor` says about buckets' snapshots, forks and fills.
+enum SnapshotHealth {
+    /// - Parameter workers: by node. Each reports one bucket of its last pass.
+    static func findings(_ workers: [String: [WorkerReport]]) -> [Finding] {
+        let errors = Set(workers.values.joined().map(\.lastError)).sorted()
+        func subjects(_ prefix: String) -> [String] {
+            errors.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
+        }
+        let lost = subjects(SnapshotWorker.lostCatalogProblem).map { path -> Finding in
+            .problem(
+                "snapshots-lost",
+                "\(path) has lost the list of its snapshots, or its link to the bucket that it reads from.",
+                fix: "Run `ringfort bucket repair \(Quoting.shell(path))` before clients write to it."
+            ).about([path])
+        }
+        let orphans = subjects(SnapshotWorker.lostBaseProblem).map { path -> Finding in
+            .problem(
+                "fork-without-parent", "\(path) is a fork of a snapshot that is missing, so most of its requests fail.",
+                fix: "Run `ringfort bucket repair --all`."
+            ).about([path])
+        }
+        let full = subjects(SnapshotWorker.spaceProblem).map { path -> Finding in
+            .problem(
+                "snapshots-over-limit",
+                "\(path) takes no new snapshots, because its snapshots hold more than their limit.",
+                fix: "Delete some of its snapshots, or raise its quota."
+            ).about([path])
+        }
+        let stuck = subjects(FillWorker.problem).map { text -> Finding in
+            .problem(
+                "fill-stuck", "The fill cannot end in \(text). The bucket still depends on its source.",
+                fix: "Keep the source, remove the cause, and run `ringfort workers run bucket-fill`. "
+                    + "A migration gives up unreadable objects with `ringfort migrate SOURCE --accept-loss`."
+            ).about([String(text.prefix { $0 != ":" })])
+        }
+        return lost + orphans + full + stuck
+    }
+}
