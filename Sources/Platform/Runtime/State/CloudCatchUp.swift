@@ -49,6 +49,7 @@ struct CloudCatchUp {
         // The keys of tokens and credentials may have changed with the rows.
         if !notes.isEmpty { database = nil }
         let joined = try database ?? membership.join()
+        try membership.shareKeysWithFile()
         let (identity, now) = (tables.path("identity"), proxy.clock.forServices.seconds)
         let saved = member.directory.file("cloud/restored-from-disks.admin")
         let text = String(decoding: password, as: UTF8.self)
@@ -126,7 +127,7 @@ struct CloudCatchUp {
                 liftsRevocations: file.liftsRevocations)
             return report(revocations)
         }
-        let kept = isLost ? [:] : ["identity": IdentityDatabase.ownTables(isOnServer: tables.server != nil)]
+        let kept = isLost ? [:] : ["identity": IdentityDatabase.ownTables]
         let outcome = try catchUp.run(copiedAt: file?.created, keptTables: kept) { [tables] in try tables.isEmpty() }
         if let outcome { return [report(outcome)] }
         if file != nil, try !tables.isEmpty() { try catchUp.accept() }

@@ -70,6 +70,13 @@ package final class CloudMembership: Sendable {
         }
     }
 
+    /// With SQLite, call it once the database has caught up with its backups. Joining a server does the same.
+    func shareKeysWithFile() throws {
+        guard server == nil else { return }
+        try ClusterDirectory.makeDirectory(CloudFiles.directory(member.directory))
+        try keys.shareCredentialKeys(withFile: file)
+    }
+
     private func open(_ server: String, hasUsedServer: Bool) throws -> String {
         let own = CloudFiles.directory(member.directory)
         try ClusterDirectory.makeDirectory(own)

@@ -4,9 +4,7 @@ import SQL
 /// What a start needs to know of the service's database before it opens it.
 package enum IdentityDatabase {
     /// The tables that stay when a database which the cluster has joined takes the rows of a backup.
-    package static func ownTables(isOnServer: Bool) -> Set<String> {
-        isOnServer ? ["database_owner"] : ["database_owner", "shared_key"]
-    }
+    package static let ownTables: Set<String> = ["database_owner"]
 
     /// Whether a SQLite file has no cloud. Creates no file.
     package static func isEmpty(file: String) throws -> Bool {

@@ -44,9 +44,22 @@ package struct SharedKeys: Sendable {
         let database = try Database(path: path, migrations: Schema.migrations)
         let id = try owner.claim(database, hasUsedServer: hasUsedServer, file: file)
         if isRestored { try setForeignKeysAside(in: database) }
-        try publish(to: database)
+        try publish(Purpose.allCases, to: database)
         try copy(from: database)
         return id
+    }
+
+    /// Puts the credential keys into a SQLite file, or takes them from it. So its backups have them, and a node that
+    /// has lost everything can check passwords again.
+    package func shareCredentialKeys(withFile path: String) throws {
+        let database = try Database(path: path, migrations: Schema.migrations, hasOneConnection: true)
+        // A backup from a server has token keys too.
+        try database.write {
+            _ = try $0.run("DELETE FROM shared_key WHERE purpose = ?", [.text(Purpose.tokens.rawValue)])
+        }
+        try setForeignKeysAside(in: database)
+        try publish([.credentials], to: database)
+        try copy(from: database)
     }
 
     /// Keeps the rows that another cluster key has encrypted, under a purpose that nothing reads.
@@ -93,9 +106,9 @@ package struct SharedKeys: Sendable {
 
     /// The first node provides the keys. A later one adds the credential keys that the database lacks, because rows
     /// may have been encrypted with them.
-    private func publish(to database: Database) throws {
+    private func publish(_ purposes: [Purpose], to database: Database) throws {
         try database.write { rows in
-            for purpose in Purpose.allCases {
+            for purpose in purposes {
                 var keys = try read(purpose, rows)
                 guard let highest = keys.keys.max() else {
                     _ = try FernetKeys(directory: directory(purpose))
