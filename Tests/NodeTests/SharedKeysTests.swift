@@ -1,5 +1,6 @@
 import Access
 import Identity
+import LocalNode
 import Testing
 
 struct SharedKeysTests {
