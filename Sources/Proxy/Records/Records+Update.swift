@@ -60,7 +60,7 @@ extension Records {
                     return try await loop.replicas.replaceHead(
                         of: write.target, with: write.labeled(head), base: base, at: write.time)
                 }
-                let time = try await copyUp(write.target, with: head, base: base, at: timestamp)
+                let time = try await self.base.copyUp(write.target, with: head, base: base, at: timestamp)
                 return time.map { .stored($0) } ?? .bodyChanged
             } catch {
                 try await write.recover(from: error)

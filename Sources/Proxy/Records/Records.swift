@@ -143,7 +143,7 @@ package struct Records {
         while true {
             do {
                 guard try await write.prepare() else { return nil }
-                let hidesBase = write.target.containerHistory == nil ? false : try await baseHas(write.target)
+                let hidesBase = write.target.containerHistory == nil ? false : try await base.contains(write.target)
                 guard hidesBase else {
                     return try await loop.replicas.delete(
                         write.target.with(reserveAccess: target.reserveAccess), at: write.time)

@@ -83,7 +83,7 @@ final class ReservedObject {
         defer { release() }
         guard terms != nil else { return try await loop.records.delete(target) }
         return try await write { () async throws(OperationError) in
-            let hidesBase = shown.isInherited ? true : try await loop.records.baseHas(target)
+            let hidesBase = shown.isInherited ? true : try await loop.records.base.contains(target)
             guard hidesBase else { return try await loop.replicas.delete(target, under: reservation) }
             return try await ObjectUpload(loop, to: target.forDeletion, length: 0)
                 .commit(target.labeled(.whiteout(at: target)), under: reservation)
@@ -96,7 +96,7 @@ final class ReservedObject {
         let time = try await write { () async throws(OperationError) in
             if shown.isInherited {
                 release()
-                return try await loop.records.copyUp(target, with: head, base: base, at: nil)
+                return try await loop.records.base.copyUp(target, with: head, base: base, at: nil)
             }
             let change = try await loop.replicas.replaceHead(
                 of: target, with: target.labeled(head), base: base, at: nil, under: reservation)
@@ -238,7 +238,7 @@ extension Records {
         // The base never changes, and may be slow. Its failure counts only if the bucket has no record.
         var inherited = Result<RecordRead?, OperationError>.success(nil)
         if try target.historyForWriting()?.hasSource == true {
-            inherited = await Result(awaiting: { () async throws(OperationError) in try await inheritedHead(target) })
+            inherited = await Result(awaiting: { () async throws(OperationError) in try await base.head(of: target) })
         }
         let fallback = (try? inherited.get()) ?? .nothing
         func shown(_ own: ObjectReply?) -> RecordRead { own == nil ? fallback : RecordRead(own) }

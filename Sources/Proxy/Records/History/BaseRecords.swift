@@ -3,24 +3,26 @@ import Ring
 import StorageWire
 
 /// Writes that concern the record of a bucket's base: hiding it, and copying it in.
-extension Records {
+struct BaseRecords {
+    let loop: ProxyLoop
+
     /// How often a copy tries to get the original's date, before it takes the present one.
     private static let datedAttempts = 3
 
     // MARK: Whiteouts
 
     /// True also for a record of a foreign base that cannot be read, so that clients can delete it.
-    func baseHas(_ target: ObjectTarget) async throws(OperationError) -> Bool {
+    func contains(_ target: ObjectTarget) async throws(OperationError) -> Bool {
         if case .foreign(let id)? = target.frozenHistory?.base {
             return try await orDetached(target) { () async throws(OperationError) in
                 try await ForeignBase(loop, id).contains(target.object)
             } ?? false
         }
-        return try await inheritedHead(target) != nil
+        return try await head(of: target) != nil
     }
 
     /// The base's record, for a write.
-    func inheritedHead(_ target: ObjectTarget) async throws(OperationError) -> RecordRead? {
+    func head(of target: ObjectTarget) async throws(OperationError) -> RecordRead? {
         guard target.frozenHistory?.hasSource == true else { return nil }
         let read = try await orDetached(target) { () async throws(OperationError) in
             try await LayeredRead(loop: loop, wanted: .head).inherited(target)
@@ -43,12 +45,8 @@ extension Records {
 
     // MARK: Copying in
 
-    /// Copies the base's record into the bucket, unless that has a record or a whiteout of this name. Clients and
-    /// snapshots see no change.
-    ///
-    /// - Returns: `false` if nothing was copied, which is also so once the base is detached.
-    @discardableResult
-    package func fill(_ target: ObjectTarget) async throws(OperationError) -> Bool {
+    /// See `Records.fill`.
+    func fill(_ target: ObjectTarget) async throws(OperationError) -> Bool {
         var target = target
         for _ in 0..<loop.limits.maximumWriteRounds {
             do {
@@ -83,12 +81,12 @@ extension Records {
     }
 
     private func stageInherited(_ target: ObjectTarget) async throws(OperationError) -> RecordCopy? {
-        var read = try await locate(target, .body)
+        var read = try await loop.records.locate(target, .body)
         defer { read.end() }
         guard read.isInherited else { return nil }
-        if read.needsOpening { read = try await openStored(target) }
+        if read.needsOpening { read = try await loop.records.openStored(target) }
         guard read.isInherited else { return nil }
-        guard let original = read.record(at: target, loop) else { throw Self.invalidHead }
+        guard let original = read.record(at: target, loop) else { throw Records.invalidHead }
         // A body must not take the room that deletions need.
         let place = target.with(reserveAccess: min(target.reserveAccess, .limited))
         return try await RecordCopy(loop, of: original, to: place)
@@ -145,6 +143,17 @@ extension Records {
             $0.name == target.object && $0.timestamp.ticks >= time.ticks
         }
     }
+}
+
+extension Records {
+    var base: BaseRecords { BaseRecords(loop: loop) }
+
+    /// Copies the base's record into the bucket, unless that has a record or a whiteout of this name. Clients and
+    /// snapshots see no change.
+    ///
+    /// - Returns: `false` if nothing was copied, which is also so once the base is detached.
+    @discardableResult
+    func fill(_ target: ObjectTarget) async throws(OperationError) -> Bool { try await base.fill(target) }
 }
 
 extension ObjectHead {
