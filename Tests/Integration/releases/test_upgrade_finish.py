@@ -222,6 +222,11 @@ class RingFileTests(unittest.TestCase):
         s3, bucket = self.new_bucket()
         rule = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NewerNoncurrentVersions": 2}}
         s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
+        s3.meta.events.register(
+            "before-sign.s3.CreateBucket", lambda request, **_: request.headers.add_header("X-Tigris-Snapshot", "true")
+        )
+        with self.assertRaisesRegex(s3.exceptions.ClientError, "Snapshots and forks need `ringfort upgrade finish`"):
+            s3.create_bucket(Bucket=bucket)
 
     def test_a_storage_process_only_reads_the_cluster_directory(self):
         # It may run as another user than the proxy, which could not open the files that it wrote.

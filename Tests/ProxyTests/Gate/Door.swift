@@ -131,7 +131,7 @@ struct Door: Sendable, CustomTestStringConvertible {
 // MARK: - All doors
 
 extension Door {
-    static let all = s3Buckets + s3Configurations + s3Objects + swiftDoors + signedDoors
+    static let all = s3Buckets + s3Snapshots + s3Configurations + s3Objects + swiftDoors + signedDoors
 
     static let versioning = xml("VersioningConfiguration/Status", "Enabled")
     static let lock = xml("ObjectLockConfiguration/ObjectLockEnabled", "Enabled")
@@ -184,6 +184,14 @@ extension Door {
             route: "S3 website", credential: .website, line: "GET /key",
             after: [s3("PUT /main?website", body: website), s3("PUT /main?policy", body: policy("Allow", on: "main"))]),
     ]
+
+    private static let s3Snapshots: [Door] =
+        [s3("PUT /main?snapshots")]
+        + [
+            "GET /main?snapshots", "POST /main?snapshots&name=one&lock-until=2090-01-01",
+            "DELETE /main?snapshots&name=one", "GET /main?snapshot-diff&from=one",
+            "POST /main?snapshot-restore&name=one",
+        ].map { s3($0, after: [s3("PUT /main?snapshots&name=one")]) }
 
     private static let s3Configurations: [Door] = [
         setting("/main?versioning", versioning, deletes: false),

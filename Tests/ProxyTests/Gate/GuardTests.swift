@@ -189,7 +189,11 @@ enum Guard: CaseIterable {
         case .stranger:
             unless(!isForSignersAccount, "It acts on the stranger's own account.")
                 ?? unless(door.credential != .website, "A website knows no users.")
-        case .deny: unless(!isForSignersAccount && !door.line.hasSuffix(" /"), "There is no bucket to have a policy.")
+        case .deny:
+            unless(!isForSignersAccount && !door.line.hasSuffix(" /"), "There is no bucket to have a policy.")
+                ?? unless(
+                    !["S3 GET bucket?snapshots", "S3 POST bucket?snapshot-restore"].contains(door.route),
+                    "A new policy must not keep the owner from a restore.")
         case .readOnly: unless(door.isWrite, "It only reads.")
         case .byteQuota: unless(storesBytes, "It stores no bytes of an object.")
         case .chunkedQuota: unless([.upload, .form].contains(door.creates), "Its body has no bytes of an object.")

@@ -38,10 +38,11 @@ extension BucketSnapshots {
         return PreparedFork(name: snapshot.name, base: base, note: note, items: items)
     }
 
-    /// Fails if the creation took so long that a worker has removed the note.
+    /// Fails if the creation took so long that a worker may take the note for stale.
     func confirm(_ fork: PreparedFork) async throws(OperationError) {
         try await amend { catalog, head in
             guard head.generation == fork.base.generation,
+                loop.timestamps.trustedSeconds - fork.note.time.seconds < Self.forkCreationSeconds / 2,
                 catalog.snapshot(number: fork.base.number)?.forks.contains(fork.note) == true
             else { throw OperationError(.conflict, "The fork has lost its parent. Delete it, and create it again.") }
         }

@@ -4,6 +4,8 @@ import StorageWire
 
 /// Deletes a container that has no objects: closes it, checks that it is still empty, clears what interrupted writes
 /// have left, and deletes it. If it is not empty after all, it is reopened.
+///
+/// One that forks still use is only retired. A worker deletes it after their fill.
 final class ContainerDeletion {
     private let permit: BucketPermit
     private var closure: (time: Timestamp, began: NIODeadline)?
@@ -12,6 +14,7 @@ final class ContainerDeletion {
 
     private static let maxAttempts = 4
     private static let page = 100
+    private static let hasSnapshots = OperationError(.conflict, "The bucket has snapshots. Delete them first.")
 
     private var request: ProxyRequest { permit.request }
     private var loop: ProxyLoop { permit.loop }
@@ -38,7 +41,8 @@ final class ContainerDeletion {
 
     /// False if it has to begin again.
     private func attempt() async throws -> Bool {
-        let head = try await listPending().head
+        let (head, pending) = try await listPending()
+        if head.base != nil, pending.isEmpty, closure == nil { try await leaveBase(head) }
         // The writes to an eventual container do not ask a majority whether it is closed.
         if !loop.cluster.isEventual(head.policy) {
             if let other = head.closure, other != closure?.time {
@@ -46,17 +50,19 @@ final class ContainerDeletion {
                 return false
             }
             try await close()
-            try await clearPendingVersions()
+            let closed = try await clearPendingVersions()
+            if Self.isShared(closed.snapshots, closed), let isRetired = try await retire() { return isRetired }
         }
         return try await delete(clearsUploads: true)
     }
 
-    /// Fails if the container has an object, a version or a delete marker.
+    /// Fails if the container has an object, a version, a delete marker or a snapshot.
     private func listPending() async throws -> (head: TableHead, rows: [TableRow]) {
         let query = ListTable(table: table.address(0), limit: Self.page, marker: UploadName.end)
-        let page = try await loop.replicas.page(table, query)
+        let page = try await loop.listings.page(table, query)
         guard page.state.isLive, let head = page.state.head else { throw gone() }
         try permit.confirm(page.state)
+        guard head.snapshots.visible.isEmpty else { throw Self.hasSnapshots }
         guard page.rows.allSatisfy(\.isPending) else { throw OperationError(.conflict) }
         return (head, page.rows)
     }
@@ -75,14 +81,62 @@ final class ContainerDeletion {
         await loop.waitForCaches()
     }
 
-    private func clearPendingVersions() async throws {
-        while case let (head, rows) = try await listPending(), !rows.isEmpty {
+    /// Returns the head of the empty container.
+    private func clearPendingVersions() async throws -> TableHead {
+        while true {
+            let (head, rows) = try await listPending()
+            guard !rows.isEmpty else { return head }
             let bucket = ContainerFacts(of: table.hash, head: head)
             for row in rows {
                 guard try await VersionedKey.settle(row, in: bucket, loop) else { throw OperationError(.conflict) }
             }
         }
     }
+
+    // MARK: Forks
+
+    /// An empty fork needs nothing of its base, also if it is not deleted after all.
+    private func leaveBase(_ head: TableHead) async throws {
+        guard head.snapshots.seesNothing else { return }
+        if head.base != .filled { try await BucketSnapshots(loop, table).detach(head) }
+        request.gateway.facts.remove(table.hash)
+        // For a parent, `detach` has waited.
+        if head.base?.parent == nil { await loop.waitForCaches() }
+        try await UploadRemains(permit) { true }.removeWhiteouts(of: head)
+    }
+
+    private static func isShared(_ catalog: SnapshotCatalog, _ head: TableHead) -> Bool {
+        !catalog.snapshots.isEmpty || catalog.isUnreadable || head.base.map { $0 != .filled } ?? false
+    }
+
+    /// False if the closure has lapsed; `nil` if the container can be deleted at once after all.
+    private func retire() async throws -> Bool? {
+        var hasLapsed = false
+        let catalog: SnapshotCatalog
+        do throws(OperationError) {
+            catalog = try await BucketSnapshots(loop, table).amend { catalog, head in
+                guard catalog.visible.isEmpty else { throw Self.hasSnapshots }
+                hasLapsed = isOverdue || head.closure != closure?.time
+                var used = catalog
+                used.snapshots.removeAll { $0.forks.isEmpty }
+                guard !hasLapsed, Self.isShared(used, head) else { return }
+                catalog.isRetired = true
+                for index in catalog.snapshots.indices { catalog.snapshots[index].isReleased = true }
+            }
+        } catch {
+            // It stays closed, because some replicas may have the change. The next write has that decided.
+            if error.kind == .unavailable { closure = nil }
+            throw error
+        }
+        guard catalog.isRetired else { return hasLapsed ? false : nil }
+        if let closure = closure.take() { await BucketClosure(loop, table).reopen(closure.time) }
+        let account = TableTarget(cluster: loop.cluster, account: table.account)
+        try await loop.replicas.putRow(
+            of: table.container, policy: 0, in: account, at: loop.timestamps.next(), deleted: true)
+        return true
+    }
+
+    // MARK: Deleting
 
     private var isOverdue: Bool { closure.map { loop.eventLoop.now - $0.began > BucketClosure.validity } ?? false }
 

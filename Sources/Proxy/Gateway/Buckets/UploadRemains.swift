@@ -1,6 +1,7 @@
 import StorageWire
 
 /// What multipart uploads have left in a container: unfinished uploads, and parts of objects that are gone.
+/// The records of deleted snapshots go with them.
 ///
 /// They do not keep a container from being deleted. Clients may write meanwhile, so the order matters: a page of them
 /// is listed first. Then all uploads are aborted, so that no part on the page can still become an object. The page is
@@ -40,12 +41,29 @@ struct UploadRemains {
             guard !page.rows.isEmpty else { return .done }
             try await abortUploads()
             try await expectNoObjects()
-            try await forEach(page.rows) { target in
+            try await forEach(page.rows) { target, row in
                 guard isClosed() else { return }
-                _ = try await loop.records.delete(target)
+                if KeptName.isOne(row.name) || row.label.isWhiteout {
+                    try await loop.records.discard(target)
+                } else {
+                    _ = try await loop.records.delete(target)
+                }
                 deletedAny = true
             }
             guard isClosed() else { return .lapsed(deletedAny: deletedAny) }
+        }
+    }
+
+    /// For a bucket that has left its base, and has no snapshots. Clients may write meanwhile.
+    func removeWhiteouts(of bucket: TableHead) async throws {
+        var next: [UInt8]? = UploadName.end
+        while let marker = next {
+            let page = try await list(ListTable(table: address, limit: ListTable.maximumLimit, marker: marker))
+            guard let head = page.state.head, head.generation == bucket.generation, head.base == .filled else { return }
+            try await forEach(page.rows.filter(\.label.isWhiteout)) { target, row in
+                try await loop.records.discard(target, at: row.timestamp.next)
+            }
+            next = page.next
         }
     }
 
@@ -60,7 +78,7 @@ struct UploadRemains {
             let page = try await list(
                 ListTable(table: address, limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.uploads))
             // A transition only replaces an object that is there, so it cannot end in an empty container.
-            try await forEach(page.rows.filter { $0.storedType?.isMove != true }) { target in
+            try await forEach(page.rows.filter { $0.storedType?.isMove != true }) { target, _ in
                 guard let (key, id) = UploadName.decode(target.object) else { return }
                 let now = request.gateway.now()
                 switch try await MultipartUpload(loop, target.beside(key), id).abort(now: now) {
@@ -78,7 +96,9 @@ struct UploadRemains {
         return page
     }
 
-    private func forEach(_ rows: [TableRow], _ work: @escaping (ObjectTarget) async throws -> Void) async throws {
+    private func forEach(_ rows: [TableRow], _ work: @escaping (ObjectTarget, TableRow) async throws -> Void)
+        async throws
+    {
         guard !rows.isEmpty else { return }
         guard let facts = try await request.gate.container(permit.name, in: permit.account) else {
             throw OperationError(.unavailable)
@@ -87,7 +107,7 @@ struct UploadRemains {
             guard let target = facts.target(rows[index].name, in: loop.cluster) else {
                 throw OperationError(.unknownPolicy)
             }
-            try await work(target)
+            try await work(target, rows[index])
         }
     }
 }
