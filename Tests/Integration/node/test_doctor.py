@@ -50,6 +50,10 @@ class DoctorTests(unittest.TestCase):
         self.assertAlmostEqual(capacity["usable_total_bytes"], capacity["raw_total_bytes"] / 3, delta=2)
         self.assertAlmostEqual(capacity["usable_free_bytes"], capacity["raw_free_bytes"] / 3, delta=2)
 
+        for command, is_noted in (("pause", True), ("resume", False)):
+            ringfort("rebalance", command, "--data", store.data)
+            self.assertEqual("Replication is paused" in ringfort("doctor", "--data", store.data).stdout, is_noted)
+
         (store.data / "devices/sde").mkdir()
         command = re.search("`ringfort (.*)`", self.problems(store)["unused-disk"]["fix"]).group(1)
         ringfort(*shlex.split(command))

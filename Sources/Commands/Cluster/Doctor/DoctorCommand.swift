@@ -125,6 +125,7 @@ private struct Diagnosis {
             diagnoses += UnfinishedTransfers.findings(data: options.data)
             let ofWorkers = [
                 DeniedRules.findings, UnprotectedLocks.findings, SlashKeys.findings, SnapshotHealth.findings,
+                PausedRepair.findings,
             ]
             .flatMap { $0(workers) }
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings + diagnoses
