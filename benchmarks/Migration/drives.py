@@ -1,6 +1,6 @@
 """Measures `ringfort migrate DIRECTORY` beside `mc mirror` between two MinIOs: `make bench-migration`.
 
-Both run with their defaults, each into a new store with one drive, and they take turns to go first. The source is in
+Both run with their defaults, each into a new store with one copy, and they take turns to go first. The source is in
 the page cache. Ringfort's time includes its check of the room and its comparison; mc does neither.
 """
 
@@ -60,6 +60,7 @@ def mirror(source: minio.Server, scratch: pathlib.Path, count: int, size: int) -
 
 def migrate(source: minio.Server, scratch: pathlib.Path, count: int, size: int) -> tuple[float, float]:
     store = Store(scratch)
+    store.arguments += ["--devices=1", "--replicas=1"]
     try:
         keys = store.start().credentials()
         command = [str(BINARY.resolve()), "migrate", *map(str, source.drives), "--data", str(store.data), "--quiet"]
