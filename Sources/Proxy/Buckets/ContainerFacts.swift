@@ -196,7 +196,7 @@ extension TableHead {
         func settings(_ head: TableHead) -> Set<[[UInt8]]> {
             let given = head.metadata.filter {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
-                    && $0.name != BucketClosure.item
+                    && $0.name != BucketClosure.item && !Self.historyItems.contains($0.name)
             }
             return Set(given.map { [$0.name, $0.value] })
         }

@@ -7,7 +7,11 @@ import json
 import shutil
 import threading
 
+import botocore.auth
+import botocore.awsrequest
+import requests
 from botocore.exceptions import ClientError
+from harness.barriers import run_workers
 from harness.nodes import JoinTestCase, make_builders
 from harness.ringfort import ringfort, ringfort_json
 from harness.s3 import connect
@@ -184,6 +188,64 @@ class LostListingTests(JoinTestCase):
         with self.assertRaisesRegex(ClientError, "AccessDenied"):
             s3.delete_object(Bucket=doomed[0], Key=KEYS[0], VersionId=before[doomed[0]][0][1])
         eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts again")
+
+    def send(self, s3, method, path, headers=None):
+        request = botocore.awsrequest.AWSRequest(method, f"{s3.meta.endpoint_url}/{path}", headers=headers)
+        botocore.auth.S3SigV4Auth(s3._get_credentials(), "s3", "us-east-1").add_auth(request)
+        response = requests.request(method, request.url, headers=dict(request.headers), timeout=60)
+        self.assertLess(response.status_code, 300, response.text)
+
+    def test_snapshots_and_forks_outlive_their_tables(self):
+        node = self.nodes[0]
+        self.command("rebalance", "pause")
+        self.command("policy", "create", "precious", "--replicas", 4, "--default")
+        survivor = min(self.holders("AUTH_admin"))
+        names = (f"bucket-{number}" for number in itertools.count())
+        parent, fork = itertools.islice((one for one in names if survivor not in self.holders(f"AUTH_admin/{one}")), 2)
+        s3 = self.s3(node)
+        s3.create_bucket(Bucket=parent)
+        s3.put_bucket_versioning(Bucket=parent, VersioningConfiguration={"Status": "Enabled"})
+        self.fill(s3, parent, is_versioned=False)
+        self.send(s3, "PUT", f"{parent}?snapshots&name=one")
+        self.send(
+            s3, "PUT", fork, {"X-Tigris-Fork-Source-Bucket": parent, "X-Tigris-Fork-Source-Bucket-Snapshot": "one"}
+        )
+        for key, version, *_ in self.listing(s3, parent)[:4]:
+            s3.delete_object(Bucket=parent, Key=key, VersionId=version)
+        s3.put_object_tagging(Bucket=fork, Key=KEYS[0], Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        s3.delete_object(Bucket=fork, Key=KEYS[1], VersionId=self.listing(s3, fork)[1][1])
+        s3.put_object(Bucket=fork, Key=KEYS[2], Body="new")
+        run_workers(node, "upload-sweeper", "snapshots")
+
+        def contents(bucket):
+            versions = [row for row in self.listing(s3, bucket) if row[3]]
+            return [
+                (*row, s3.get_object(Bucket=bucket, Key=row[0], VersionId=row[1])["Body"].read()) for row in versions
+            ]
+
+        before = {bucket: contents(bucket) for bucket in (parent, f"{parent}--at-one", fork)}
+        self.assertEqual([len(rows) for rows in before.values()], [8, 12, 12])
+        # The part of this object is only among the parent's kept records.
+        verified = [one["name"] for one in self.report("verify", f"admin/{fork}/{KEYS[0]}")["objects"]]
+        self.assertTrue([name for name in verified if name.startswith(f"AUTH_admin/{parent}/\0\0k\0\0p")], verified)
+        self.lose_disks(survivor)
+        self.command("rebalance", "resume")
+        self.settle()
+
+        repaired = {one["bucket"]: one for one in self.report("bucket", "repair", "--all")["buckets"]}
+        self.assertEqual(repaired[f"AUTH_admin/{parent}"]["snapshots"], ["one"])
+        self.assertEqual([one["removed"] for one in repaired.values()], [0] * len(repaired))
+        s3 = self.s3(node)
+        run_workers(node, "upload-sweeper", "snapshots")
+        self.assertEqual({bucket: contents(bucket) for bucket in before}, before)
+        self.command("verify", "admin")
+
+        self.send(s3, "DELETE", f"{parent}?snapshots&name=one")
+        run_workers(node, "bucket-fill", "snapshots")
+        self.assertEqual(contents(fork), before[fork])
+        self.assertEqual(
+            [one["name"] for one in self.report("verify", "admin")["objects"] if "\0\0k" in one["name"]], []
+        )
 
     def test_doctor_names_copies_whose_shared_body_is_lost(self):
         s3 = self.s3(self.nodes[0])

@@ -288,11 +288,14 @@ import Testing
         try await store.cluster.stop()
     }
 
-    @Test func neitherATransferNorABackupTakesACatalog() async throws {
+    @Test func aCatalogIsNoSettingAndStopsATransfer() async throws {
         let store = try await Store()
+        let plain = try await store.head()
         try await store.take("base")
         try await store.fork("f", at: "base")
         try await store.cluster.tendSnapshots()
+        // A slow upload fails if they have changed.
+        #expect(try await store.head().hasSettings(of: plain))
         for (bucket, obstacles) in [("c", 2), ("f", 1)] {
             let head = try await store.head(bucket)
             #expect(TransferPlan(head, requiresEncryption: false).obstacles.count == obstacles)

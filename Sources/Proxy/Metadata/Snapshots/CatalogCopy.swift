@@ -71,6 +71,8 @@ struct CatalogCopy: Equatable, Sendable {
 }
 
 extension TableHead {
-    /// What the workers note about snapshots and fills.
-    static let historyNotes = [SnapshotSpace.item, FillProgress.item, CatalogCopy.mark.name]
+    /// The items about snapshots and bases. They are no settings, and mean nothing without the bucket's records.
+    static let historyItems = [
+        SnapshotCatalog.item, BucketBase.item, SnapshotSpace.item, FillProgress.item, CatalogCopy.mark.name,
+    ]
 }

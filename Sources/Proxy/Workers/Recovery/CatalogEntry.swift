@@ -25,11 +25,11 @@ package struct CatalogEntry: Equatable, Sendable {
     /// By name, as they are stored.
     var items: [[UInt8]: [UInt8]] = [:]
 
-    /// What the store notes about its own work on a table, and what means nothing without the table's own records.
+    /// What the store notes about its own work on a table.
     private static let transient = Set<[UInt8]>([
         [], TableHead.syncPointName, TableHead.closureName, TransferMark.item, S3Item.inventoryDays, RecoveryMark.item,
-        RecoveryMark.awaitingItem, SnapshotCatalog.item, BucketBase.item, TableHead.ancestorsName,
-    ]).union(TableHead.historyNotes)
+        RecoveryMark.awaitingItem, TableHead.ancestorsName,
+    ]).union(TableHead.historyItems)
     /// The settings that make the store contact others.
     private static let outgoing = [S3Item.replication, S3Item.notifications, TableHead.syncTo]
     /// What applies while a bucket is being filled. All other settings are held, under names that no worker knows.
