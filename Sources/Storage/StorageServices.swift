@@ -148,7 +148,7 @@ package final class StorageServices: Sendable {
             devices: logs, nodes: nodes, sinks: sinks,
             rowsBeside: RowsBeside(
                 write: { containers.write($0, beside: $1, on: $2) }, stored: { containers.noteChange(of: $0) }),
-            shares: shares, logger: logger)
+            fenceHooks: FenceHooks(rings, background), shares: shares, logger: logger)
         handler = NodeHandler(
             objects: objects, containers: containers, process: process, logs: logs, names: names, clock: clock,
             processor: surroundings.processor,
