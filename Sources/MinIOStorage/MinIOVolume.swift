@@ -156,6 +156,16 @@ package final class MinIOVolume: Sendable {
             && name.allSatisfy { isLetterOrDigit($0) || "._-:".utf8.contains($0) }
     }
 
+    /// Throws if the bucket, or most drives of an erasure set, have gone since the volume was opened.
+    package func requirePresent(_ bucket: String) throws(VolumeError) {
+        let lacksDrives = sets.contains { set in
+            let usable = set.drives.compactMap { $0?.isHealing == false ? $0?.root : nil }
+            return set.isBlind(failures: usable.count { !($0 / Self.systemBucket / "format.json").isFile })
+        }
+        guard lacksDrives || !drives.contains(where: { (FilePath($0) / bucket).status != nil }) else { return }
+        throw VolumeError("MinIO's files of \(bucket) are no longer in \(drives.joined(separator: ", "))")
+    }
+
     /// Looks one key up; `nil` if it has no versions.
     package func find(_ key: [UInt8], in bucket: String) -> StoredKey? {
         let name = key.last == FilePath.slash ? key.dropLast() + KeyWalk.folderSuffix : key[...]

@@ -100,9 +100,11 @@ package final class StorageServices: Sendable {
             workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
-            listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
+            listeners: EventHub? = nil, foreignSources: (any ForeignSources)? = nil,
+            mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
         ) {
             self.listeners = listeners
+            self.foreignSources = foreignSources
             self.isSuspended = isSuspended
             self.mayShard = mayShard
             self.largeTransferBytes = largeTransferBytes

@@ -175,6 +175,27 @@ private func metadataFile(_ versions: [Packed], minor: UInt8 = 3) -> [UInt8] {
         }
     }
 
+    @Test(arguments: [1, 100]) func skipsToAnyKey(windowSize: Int) throws {
+        for taken in keys.indices {
+            for start in keys + keys.map({ $0 + "/\u{10FFFF}" }) {
+                var walk = try KeyWalk("files", of: MinIOVolume([root]), windowSize: windowSize)
+                for _ in 0..<taken { _ = walk.next() }
+                walk.skip(to: Array(start.utf8))
+                var found: [String] = []
+                while let key = walk.next() { found.append(key.key.text) }
+                #expect(found == keys.dropFirst(taken).filter { !$0.utf8.lexicographicallyPrecedes(start.utf8) })
+            }
+        }
+    }
+
+    @Test func noticesThatItsFilesHaveGone() throws {
+        let volume = try MinIOVolume([root])
+        try volume.requirePresent("files")
+        #expect(throws: VolumeError.self) { try volume.requirePresent("other") }
+        try FileManager.default.removeItem(atPath: root + "/.minio.sys")
+        #expect(throws: VolumeError.self) { try volume.requirePresent("files") }
+    }
+
     @Test func findsOnlyKeys() throws {
         let volume = try MinIOVolume([root])
         for key in keys { #expect(volume.find(Array(key.utf8), in: "files")?.versions.count == 1) }

@@ -1,10 +1,14 @@
 import ArgumentParser
 import ClusterMap
+import Daemon
 import Diagnostics
 import Glibc
 import JSON
 import LocalNode
+import Logging
 import ObjectClient
+import Proxy
+import StoreClient
 
 /// `ringfort migrate`.
 struct MigrateCommand: EndpointCommand {
@@ -19,6 +23,7 @@ struct MigrateCommand: EndpointCommand {
               mc alias set old http://minio.example.com:9000 ROOT_USER ROOT_PASSWORD
               ringfort migrate old --dry-run
               ringfort migrate old
+              ringfort migrate old --serve --data /var/lib/ringfort
               ringfort migrate /mnt/minio/data{1...4}
             """)
 
@@ -52,7 +57,13 @@ struct MigrateCommand: EndpointCommand {
     @Flag(
         help: "Delete MinIO's files from its drives afterwards, for each bucket that has arrived without a difference.")
     var deleteSource = false
-    @Flag(help: "On the drives of `minio server`: go on without what was not copied, or what MinIO has written since.")
+    @Flag(
+        help: """
+            Serve the objects from the source at once, and let the store copy them in the background. Stop the \
+            source's writers first, and run it on a node.
+            """)
+    var serve = false
+    @Flag(help: "After --serve or `minio server`: go on without what cannot be read, or has changed at the source.")
     var acceptLoss = false
     @Flag(name: .shortAndLong, help: "Show no progress.") var quiet = false
     @Option(help: ArgumentHelp("The maximum number of keys at a time.", valueName: "count")) var parallel = 16
@@ -104,8 +115,11 @@ struct MigrateCommand: EndpointCommand {
         guard !deleteSource || !dryRun && !quick else {
             throw ValidationError("--delete-source cannot be combined with --dry-run or --quick.")
         }
-        guard !acceptLoss || namesDrives && !deleteSource && !dryRun else {
-            throw ValidationError("--accept-loss needs MinIO's directories, and no --delete-source or --dry-run.")
+        guard !acceptLoss || !deleteSource && !dryRun && !serve else {
+            throw ValidationError("--accept-loss cannot be combined with --delete-source, --dry-run or --serve.")
+        }
+        guard !serve || !dryRun && !quick && sourceDrive.isEmpty else {
+            throw ValidationError("--serve cannot be combined with --dry-run, --quick or --source-drive.")
         }
         guard bucket.isEmpty || skipBucket.isEmpty else {
             throw ValidationError("Give either --bucket or --skip-bucket.")
@@ -126,26 +140,57 @@ struct MigrateCommand: EndpointCommand {
             if namesDrives, let takeover = try VolumeTakeover(drives: MinIOServer.folders(of: source)) {
                 return try settle(takeover)
             }
-            guard !acceptLoss else {
-                throw CommandError("--accept-loss is for drives that `minio server` has finished copying")
-            }
             try run(S3Client(endpoint()))
         }
+    }
+
+    /// A node reads a source's address or drives with its own rights, so no S3 key can name one.
+    private func withSources<Value>(at data: String?, _ body: (BucketSources) throws -> Value) throws -> Value {
+        guard let directory = data.map({ ClusterDirectory($0) }) else {
+            throw CommandError("\(serve ? "--serve" : "--accept-loss") has to run on a node: pass --data DIR")
+        }
+        let logger = Logger(label: "migrate") { _ in SwiftLogNoOpLogHandler() }
+        let proxy = try DetachedProxy(directory: directory, logger: logger)
+        defer { proxy.close() }
+        let buckets = ForeignBuckets(proxy.loop)
+        return try body(
+            BucketSources(
+                key: directory.open().accessKey, read: { try buckets.base(account: $0, bucket: $1) },
+                write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) }))
+    }
+
+    private func acceptLoss(at client: S3Client) throws {
+        let lost = try withSources(at: client.endpoint.dataDirectory) { sources in
+            let losses = try sources.losses(
+                among: bucket, at: client, from: namesDrives ? MinIOServer.folders(of: source) : [],
+                or: namesDrives ? nil : sourceEndpoint(), progress: ImportProgress(isQuiet: quiet))
+            let lost = losses.map(\.description).joined(separator: ", and ")
+            if !losses.isEmpty { try confirmation.ask("Go on without \(lost)?") }
+            try losses.forEach(sources.accept)
+            return lost
+        }
+        let line =
+            lost.isEmpty
+            ? "No bucket that fills from this source has anything to give up." : "The store goes on without \(lost)."
+        print(access.json ? JSONValue(fields: ["messages": [line]]).text : line.escapedForTerminal)
     }
 
     /// A second copy would bring back what clients have deleted since the first.
     private func settle(_ found: VolumeTakeover) throws {
         var takeover = found
-        guard deleteSource || acceptLoss, bucket.isEmpty, skipBucket.isEmpty, skip.isEmpty else {
+        guard deleteSource || acceptLoss, bucket.isEmpty || acceptLoss, !serve, skipBucket.isEmpty, skip.isEmpty else {
             throw CommandError(
-                "`minio server` has copied these drives into the store in their .ringfort, and that is done only once. "
+                "`minio server` has taken these drives into the store in their .ringfort, and that is done only once. "
                     + "They take only --delete-source or --accept-loss")
         }
         let progress = ImportProgress(isQuiet: quiet)
-        let lines =
+        func act(_ sources: BucketSources?) throws -> [String] {
             try deleteSource
-            ? takeover.deleteSource(progress: progress) { try confirmation.ask($0) }
-            : takeover.acceptLoss(progress: progress) { try confirmation.ask($0) }
+                ? takeover.deleteSource(sources, progress: progress) { try confirmation.ask($0) }
+                : takeover.acceptLoss(sources, in: bucket, progress: progress) { try confirmation.ask($0) }
+        }
+        let data = takeover.record.drives[0] + "/.ringfort"
+        let lines = try DirectoryLock.holder(of: data) == nil ? act(nil) : withSources(at: data, act)
         let (hasSource, count) = (takeover.record.hasSource, takeover.record.omissionCount)
         if access.json {
             print(JSONValue(fields: ["source_remains": hasSource, "not_copied": count, "messages": lines]).text)
@@ -156,7 +201,19 @@ struct MigrateCommand: EndpointCommand {
     }
 
     func run(_ client: S3Client) throws {
+        guard !acceptLoss else { return try acceptLoss(at: client) }
+        guard serve else { return try move(to: client, nil) }
+        if namesDrives, let data = client.endpoint.dataDirectory,
+            try RunningStoreOptions(data: data).ask({ try $0.map().nodes.count }) > 1
+        {
+            throw CommandError("only this node can read those drives, so --serve needs MinIO's address in a cluster")
+        }
+        try withSources(at: client.endpoint.dataDirectory) { try move(to: client, $0) }
+    }
+
+    private func move(to client: S3Client, _ sources: BucketSources?) throws {
         var options = Migration.Options()
+        options.sources = sources
         options.buckets = bucket
         options.skippedBuckets = Set(skipBucket)
         options.skipped = Set(skip)
@@ -177,12 +234,16 @@ struct MigrateCommand: EndpointCommand {
         if !report.isSuccess { throw ExitCode.failure }
     }
 
-    private func moveStore(to client: S3Client, _ options: Migration.Options) throws -> MigrationReport {
+    private func sourceEndpoint() throws -> S3Endpoint {
         var settings = try EndpointSettings.source(source[0])
         settings.region = fromRegion ?? settings.region
         settings.caFile = fromCaFile ?? settings.caFile
+        return try S3Endpoint(settings)
+    }
+
+    private func moveStore(to client: S3Client, _ options: Migration.Options) throws -> MigrationReport {
         var migration = try Migration(
-            from: S3Client(S3Endpoint(settings)), to: client, options: options, progress: ImportProgress(isQuiet: quiet)
+            from: S3Client(sourceEndpoint()), to: client, options: options, progress: ImportProgress(isQuiet: quiet)
         )
         try confirm()
         return try migration.run()

@@ -37,7 +37,9 @@ struct MemberRun {
         }
         let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
         let afterProxy = parts.reserve()
-        try member.serve(places, replication: replication.times, indexDirectory: replication.indexDirectory, process: process, parts: parts)
+        try member.serve(
+            places, replication: replication.times, indexDirectory: replication.indexDirectory, process: process, parts: parts
+        ) { try NodeSources(member.identity, keys: $0) }
         for service in ServiceRegistry.all { try service.start(onEveryNode: member, process: process, parts: afterProxy) }
         try parts.start("link checks") {
             places.peerKey == nil ? [] : PeerLinkCheck(map: member.map, logger: process.logger).start()
@@ -51,6 +53,9 @@ struct MemberRun {
         // Before the cloud, which may wait for its database.
         let alerts = try parts.start("alerts") { try startAlerts(at: address, health, audit) } stop: { $0.close() }
         try minio?.admitClients(to: member, places, process: process)
+        try parts.start("MinIO's files") {
+            try minio?.startFill(of: member, logger: process.logger) ?? []
+        } stop: { for task in $0 { task.stop() } }
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 host: places.storeHost, port: proxy.listener.address.port ?? places.port, data: data,

@@ -144,7 +144,7 @@ struct UpCommand: ServingCommand {
         let isFounding = member.map.map == nil
         if let minio {
             try minio.checkSource(of: member, isNew: isFounding)
-        } else if try TakeoverRecord.read(in: directory)?.isFinished == false {
+        } else if try TakeoverRecord.read(in: directory).map({ !$0.isFinished || !$0.filling.isEmpty }) == true {
             throw CommandError("this store has only a part of MinIO's data yet: start it with `ringfort minio server`")
         }
         if isFounding { try found(member, places, settings: minio?.firstSettings ?? [:], erasure: minio?.erasure) }

@@ -33,7 +33,7 @@ extension MinIOVolume {
     /// Reads the metadata of all objects in a bucket.
     ///
     /// - Parameter progress: gets the number of versions of each key.
-    package func survey(of bucket: String, progress: (Int) -> Void = { _ in }) throws(VolumeError) -> VolumeSurvey {
+    package func survey(of bucket: String, progress: (Int) throws -> Void = { _ in }) throws -> VolumeSurvey {
         var survey = VolumeSurvey()
         var fingerprint = Fingerprint()
         fingerprint.add((try? settings(of: bucket))?.documents ?? [:])
@@ -48,7 +48,7 @@ extension MinIOVolume {
                 survey.bytes = min(survey.bytes + Int64(version.size), 1 << 60)
                 if version.size <= 64 << 10 { survey.smallBytes += Int64(version.size) }
             }
-            progress(stored.versions.count)
+            try progress(stored.versions.count)
         }
         survey.fingerprint = fingerprint.text
         return survey

@@ -31,7 +31,7 @@ package struct KeyWalk {
 
     private let volume: MinIOVolume
     private let bucket: [UInt8]
-    private let start: [UInt8]
+    private var start: [UInt8]
     private let windowSize: Int
     private var stack: [Folder] = []
 
@@ -60,7 +60,7 @@ package struct KeyWalk {
     package mutating func next() -> StoredKey? {
         while var folder = stack.popLast() {
             if folder.window.isEmpty, folder.continuation != nil { fill(&folder) }
-            if let failure = folder.failure { return StoredKey(key: folder.prefix, failure: failure) }
+            if let failure = folder.failure { return StoredKey(key: folder.prefix, failure: failure, isFolder: true) }
             let key = folder.window.last.map { folder.prefix + $0.name }
             if let waiting = folder.pending.last?.prefix, key.map(waiting.lexicographicallyPrecedes) ?? true {
                 let subfolder = folder.pending.removeLast()
@@ -75,6 +75,17 @@ package struct KeyWalk {
             }
         }
         return nil
+    }
+
+    /// Passes over the keys below this one, without reading their folders.
+    package mutating func skip(to key: [UInt8]) {
+        guard start.lexicographicallyPrecedes(key) else { return }
+        start = key
+        func isPassed(_ folder: Folder) -> Bool {
+            folder.prefix.lexicographicallyPrecedes(key) && !key.starts(with: folder.prefix)
+        }
+        stack.removeAll(where: isPassed)
+        for index in stack.indices { stack[index].pending.removeAll(where: isPassed) }
     }
 
     private func visit(_ key: [UInt8], sets: UInt64, pending: inout [Folder]) -> StoredKey? {

@@ -73,4 +73,5 @@ package struct StoredKey: Sendable {
     package internal(set) var versions: [ObjectVersion] = []
     /// Why its versions are not known. For a folder that cannot be listed, the key ends with a slash.
     package internal(set) var failure: String?
+    package internal(set) var isFolder = false
 }

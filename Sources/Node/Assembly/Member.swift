@@ -11,7 +11,7 @@ import Logging
 package import Membership
 import NIOCore
 import NIOPosix
-import Proxy
+package import Proxy
 import Ring
 package import Storage
 import StorageWire
@@ -165,7 +165,7 @@ package final class Member: Sendable {
     /// Opens the devices, lets clients in, and follows the map from now on.
     package func serve(
         _ places: MemberPlaces, replication: ReplicationTimes, indexDirectory: String?, process: ServerProcess,
-        parts: Parts
+        parts: Parts, sources: (ObjectKeys) throws -> (any ForeignSources)? = { _ in nil }
     ) throws {
         map.hearNewestMap()
         try process.clock.start(map: map)
@@ -180,6 +180,8 @@ package final class Member: Sendable {
         let start = try RandomBytes.makeUInt64()
         let knownKeys = KnownKeys()
         let keys = KeyLookup.cache(map: self.map, calls: calls, known: knownKeys)
+        let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
+        let sources = try sources(objectKeys)
         let listeners = EventHub(run: try RandomBytes.makeUInt64())
         let events = EventExchange(listeners, map: self.map, calls: calls)
         try afterListener.onStop("event exchange", events.close)
@@ -188,10 +190,10 @@ package final class Member: Sendable {
                 devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
                 process: process, replication: replication,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
-                objectKeys: ObjectKeys(clusterKey: identity.accessKey, managed: keys),
+                objectKeys: objectKeys,
                 member: context, before: last,
                 indexDirectory: indexDirectory, paths: places.devicePaths, logger: process.logger,
-                listeners: listeners)
+                listeners: listeners, sources: sources)
         } stop: { $0.close() }
         storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)
@@ -248,7 +250,7 @@ package final class Member: Sendable {
                     group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
                     registry: process.registry,
                     tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
-                    keys: keys, knownKeys: knownKeys, listeners: listeners,
+                    keys: keys, knownKeys: knownKeys, listeners: listeners, sources: sources,
                     joins: JoinService(
                         secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
                         workers: process.workers),

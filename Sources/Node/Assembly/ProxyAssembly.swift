@@ -38,13 +38,17 @@ package final class ProxyAssembly: Sendable {
     private let api: Gateway
     private let logger: Logger
 
+    /// What it has cached of buckets.
+    package var facts: ContainerFactsCache { api.facts }
+
     package init(
         directory: ClusterDirectory, identity: ClusterIdentity, rings: ClusterRings, nodes: any NodeDirectory,
         settings values: ClusterSettings, listen: String, port: Int, certificates: ClientCertificates?,
         frontend: Frontend, group: MultiThreadedEventLoopGroup,
         workers: WorkerPool, buffers: BufferBudget, clock keeper: ClockKeeper,
         registry: MetricsRegistry, tieBreak: UInt64, keys: ManagedKeyCache? = nil,
-        knownKeys: KnownKeys = KnownKeys(), listeners: EventHub? = nil, joins: JoinService? = nil,
+        knownKeys: KnownKeys = KnownKeys(), listeners: EventHub? = nil, sources: (any ForeignSources)? = nil,
+        joins: JoinService? = nil,
         readiness: ReadinessService? = nil, gate: StartGate? = nil,
         storage: StorageAssembly? = nil, logger: Logger
     ) throws {
@@ -102,6 +106,7 @@ package final class ProxyAssembly: Sendable {
                     loop.objectKeys = objectKeys
                     loop.knownKeys = knownKeys
                     loop.listeners = listeners
+                    loop.foreignSources = sources
                     loop.policySubjects = api.policySubjects
                     loop.digestLanes = digestLanes
                     return NIOLoopBound(loop, eventLoop: eventLoop)

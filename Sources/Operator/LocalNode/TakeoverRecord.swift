@@ -10,13 +10,19 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
     package var drives: [String]
     /// The folders in the first drive that were there before the store. They are MinIO's.
     package var folders: [String] = []
-    /// Whether the room has been checked.
+    /// Whether buckets may have been created.
     package var hasBegun = false
-    /// Clients are let in only after this is saved, and then nothing is copied again.
+    /// Whether the buckets, settings and users are here. Clients are let in only after this is saved.
     package var isFinished = false
+    /// The account of the buckets.
+    package var account = ""
+    /// The buckets that may still need MinIO's files. Their heads have the last word.
+    package var filling: [String] = []
+    /// Whether the owner has given those files up, because they are gone.
+    package var isAbandoned = false
     /// Changes whenever MinIO starts on the drives. Only then are `digests` compared, which takes a walk.
     package var fingerprint = ""
-    /// Of what was copied: for each bucket, and for the identities under `systemFolder`.
+    /// Of what is copied: for each bucket once it has been measured, and for the identities under `systemFolder`.
     package var digests: [String: String] = [:]
     /// The entries of `digests` whose files are being deleted.
     package var deleting: [String] = []

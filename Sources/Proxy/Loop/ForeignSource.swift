@@ -1,5 +1,6 @@
 package import Access
 package import Daemon
+import StorageWire
 
 /// Opens the buckets outside the store that `BucketBase.foreign` names. The node provides it.
 package protocol ForeignSources: Sendable {
@@ -53,6 +54,8 @@ package struct ForeignKey: Sendable {
     package let failure: String?
     /// Whether the failure is that of all keys that begin with `name`.
     package let isFolder: Bool
+    /// Why further versions have no place here.
+    package var omission: String?
 
     package init(_ name: [UInt8], versions: [ForeignVersion], failure: String? = nil, isFolder: Bool = false) {
         self.name = name
@@ -70,8 +73,6 @@ package struct ForeignVersion: Sendable {
     package let size: Int64
     /// As text, without quotes.
     package let etag: [UInt8]
-    /// Whether it becomes a multipart object even if its ETag looks like an MD5.
-    package var needsParts = false
     /// Set if they come with the listing.
     package var details: ForeignDetails?
     /// Whatever the source needs to read it.
@@ -94,8 +95,10 @@ package struct ForeignDetails: Sendable {
     package var encryption: Encryption?
     /// The sizes of the parts in which it was uploaded; `nil` if they are not known.
     package var parts: [Int64]?
-    /// Whether its ETag is made of MD5s, and so can check the bytes.
+    /// Otherwise it becomes a multipart object, which can have any ETag.
     package var hasMD5ETag = true
+    /// Whether bytes that do not match the ETag are refused. Otherwise their copy gets their own MD5.
+    package var checksBytes = true
 
     package init(_ metadata: ObjectMetadata) { self.metadata = metadata }
 }
@@ -103,12 +106,20 @@ package struct ForeignDetails: Sendable {
 /// Why something at a source cannot be read. Any other error of a source counts as its outage.
 package struct ForeignProblem: Error, CustomStringConvertible {
     package let description: String
-    let isTemporary: Bool
+    /// It is `corrupt` if only one object is affected.
+    private(set) var reason: StorageFailure.Reason
 
     static let mismatch = ForeignProblem("its bytes do not match its ETag")
 
+    /// The fill waits for something that is under way.
+    package static var unmeasured: ForeignProblem {
+        var problem = ForeignProblem("its source is being measured")
+        problem.reason = .busy
+        return problem
+    }
+
     package init(_ description: String, isTemporary: Bool = false) {
         self.description = description
-        self.isTemporary = isTemporary
+        reason = isTemporary ? .unreachable : .corrupt
     }
 }

@@ -150,6 +150,90 @@ class DriveTests(unittest.TestCase):
         self.assertEqual(list(files(self.drives)), [self.drives[0] / "files/a/notes.txt"])
         self.assertEqual(self.state(self.new, self.store.port), self.expected)
 
+    def workers(self, *words):
+        return run("workers", words[0], "bucket-fill", *words[1:], "--data", self.store.data)
+
+    def listings(self):
+        def rows(call, **query):
+            pages = self.new.get_paginator(call).paginate(**query, PaginationConfig={"PageSize": 2})
+            fields = ("Key", "Prefix", "Size", "ETag", "LastModified", "VersionId", "IsLatest")
+            kinds = ("Contents", "CommonPrefixes", "Versions", "DeleteMarkers")
+            return [
+                [row.get(name) for name in fields] for page in pages for kind in kinds for row in page.get(kind, [])
+            ]
+
+        return {
+            (call, bucket, delimiter): rows(call, Bucket=bucket, Delimiter=delimiter)
+            for call in ("list_objects_v2", "list_object_versions")
+            for bucket in ("files", "history", "locked")
+            for delimiter in ("", "/")
+        }
+
+    def serve(self, *source):
+        """Clients see the same before and after the fill, and it leaves their changes alone."""
+        self.assertEqual(self.workers("pause").returncode, 0)
+        self.assertIn("serves files, history, locked from it", self.migrate(*source, "--serve"))
+        self.assertEqual(self.state(self.new, self.store.port), self.expected)
+        part = self.new.get_object(Bucket="files", Key="parts", PartNumber=2)
+        self.assertEqual((part["PartsCount"], part["Body"].read()), (2, content(1000)))
+        some = self.new.get_object(Bucket="files", Key="blocks", Range="bytes=1048570-1048580")["Body"].read()
+        self.assertEqual(some, content(2_500_001)[1048570:1048581])
+        with self.assertRaisesRegex(ClientError, "PreconditionFailed"):
+            self.new.put_object(Bucket="files", Key="blocks", Body=b"", IfNoneMatch="*")
+        with self.assertRaisesRegex(ClientError, "AccessDenied|InvalidRequest"):
+            self.new.delete_object(**self.written[-1])
+        self.new.delete_object(Bucket="files", Key="empty")
+        self.new.put_object(Bucket="files", Key="b/c", Body=b"newer")
+        self.new.put_object_tagging(Bucket="files", Key="parts", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        self.written.remove({"Bucket": "files", "Key": "empty"})
+        changed = self.state(self.new, self.store.port), self.listings()
+        keys = [row[0] for row in changed[1]["list_objects_v2", "files", ""]]
+        self.assertEqual(keys, sorted(place["Key"] for place in self.written if place["Bucket"] == "files"))
+        self.assertIn("Pass --serve again", self.migrate(*source, status=1))
+
+        self.workers("resume")
+        self.assertEqual(self.workers("run", "--wait").returncode, 0)
+        self.assertIn("No bucket needs the source any more", self.migrate(*source, "--serve"))
+        return changed
+
+    def test_drives_are_served_while_they_are_copied(self):
+        self.start(2025, 4)
+        self.fill_and_stop()
+        changed = self.serve(*self.drives)
+        self.migrate(*self.drives, "--serve", "--delete-source")
+        self.assertEqual(files(self.drives), {})
+        self.assertEqual((self.state(self.new, self.store.port), self.listings()), changed)
+
+    def test_a_running_store_is_served_and_its_changes_are_reported(self):
+        self.start(2025, 1)
+        self.fill()
+        # MinIO does not list it.
+        self.old.delete_object(**self.written.pop(2))
+        self.expected = self.state(self.old, self.minio.port)
+        source = (f"http://127.0.0.1:{self.minio.port}", "--skip", "unlisted-keys")
+        changed = self.serve(*source)
+        stored = b"".join(path.read_bytes() for path in self.store.data.glob("devices/**/*") if path.is_file())
+        self.assertNotIn(ROOT[1].encode(), stored)
+
+        self.old.create_bucket(Bucket="busy")
+        self.old.put_object(Bucket="busy", Key="early", Body=b"early")
+        self.workers("pause")
+        self.migrate(*source, "--serve", "--bucket", "busy")
+        self.old.put_object(Bucket="busy", Key="late", Body=b"late")
+        self.workers("resume")
+        self.workers("run", "--wait")
+        self.assertIn("its source has changed", run("doctor", "--data", self.store.data).stdout)
+        self.assertIn("s3://busy: the source has changed", self.migrate(*source, "--serve", status=1))
+        self.assertIn("the changes that the source of busy", self.migrate(source[0], "--accept-loss"))
+        self.minio.kill()
+        with self.assertRaisesRegex(ClientError, "503"):
+            self.new.head_object(Bucket="busy", Key="absent")
+        self.assertEqual((self.state(self.new, self.store.port), self.listings()), changed)
+        self.minio.start()
+        self.assertEqual(self.workers("run", "--wait").returncode, 0)
+        self.minio.kill()
+        self.assertEqual([row["Key"] for row in self.new.list_objects_v2(Bucket="busy")["Contents"]], ["early", "late"])
+
     def test_six_drives_with_one_missing_and_others_damaged(self):
         self.start(2023, 6, variables=KMS)
         self.fill_and_stop()

@@ -12,6 +12,7 @@ from harness.ringfort import Process, call, free_port
 from harness.waiting import eventually
 
 ROOT_USER = ("minio-admin", "a-long-password")
+CHECKS = ("minio-", "fill-")
 
 
 class Drives:
@@ -19,10 +20,13 @@ class Drives:
         self.scratch, self.port, self.program = scratch_directory(add_cleanup), free_port(), program
         self.paths = [self.scratch / f"d{number}" for number in range(1, count + 1)]
         self.data = self.paths[0] / ".ringfort"
+        self.record = self.data / "minio-takeover.json"
         volumes = f"{self.scratch}/d{{1...{count}}}" if count > 1 else self.paths[0]
         self.words = ["server", volumes, "--address", f"127.0.0.1:{self.port}"]
         self.variables = {"MINIO_ROOT_USER": ROOT_USER[0], "MINIO_ROOT_PASSWORD": ROOT_USER[1], "HOME": self.scratch}
         self.variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1", **variables}
+        # The store copies the objects only when `fill` asks for it.
+        self.variables.setdefault("RINGFORT_REPLICATE_EVERY", "3600")
         self.server = Process(["minio", *self.words], self.scratch, "server")
         self.server.prefix = ["env", *(f"{name}={value}" for name, value in self.variables.items())]
         add_cleanup(self.server.kill)
@@ -63,12 +67,13 @@ class Drives:
         found = (path for drive in self.paths for path in drive.rglob("*") if ".ringfort" not in path.parts)
         return {path: path.is_file() and hashlib.sha256(path.read_bytes()).digest() for path in found}
 
-    def objects(self):
-        """All current objects, by bucket."""
+    def objects(self, *skipped):
+        """All current objects by bucket, except for these keys."""
         return {
             bucket["Name"]: {
                 entry["Key"]: self.s3.get_object(Bucket=bucket["Name"], Key=entry["Key"])["Body"].read()
                 for entry in self.s3.list_objects_v2(Bucket=bucket["Name"]).get("Contents", [])
+                if entry["Key"] not in skipped
             }
             for bucket in self.s3.list_buckets()["Buckets"]
         }
@@ -76,7 +81,16 @@ class Drives:
     def findings(self):
         """What `doctor` says about MinIO's data."""
         findings = json.loads(run("doctor", "--json", "--data", self.data).stdout)["findings"]
-        return {finding["check"]: finding for finding in findings if finding["check"].startswith("minio-")}
+        return {finding["check"]: finding for finding in findings if finding["check"].startswith(CHECKS)}
+
+    def fill(self, is_done=None):
+        """Runs the fill until it has copied everything, or until `is_done`."""
+
+        def runs_to_its_end():
+            run("workers", "run", "bucket-fill", "--wait", "--data", self.data)
+            return is_done() if is_done else not json.loads(self.record.read_text())["filling"]
+
+        eventually(runs_to_its_end, "the fill has ended", seconds=120, pause=0.5)
 
     def refusal(self):
         """The message of a start that must fail."""

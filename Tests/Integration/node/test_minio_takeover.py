@@ -8,10 +8,12 @@ import shlex
 import shutil
 import unittest
 
+from botocore.exceptions import ClientError
 from harness import minio
+from harness.dashboard_client import Visitor
 from harness.operating import run, s3_client
-from harness.ringfort import call
-from harness.takeover import Drives
+from harness.ringfort import call, free_port
+from harness.takeover import ROOT_USER, Drives
 
 
 def run_advice(text, option):
@@ -37,13 +39,20 @@ class TakeoverTests(unittest.TestCase):
         server.start()
         log = server.tail(0)
         self.assertIn("going back to it loses", log)
-        self.assertEqual(drives.objects(), old)
-        self.assertRegex(drives.findings()["minio-data-left-out"]["message"], "^1 object.*harmed/lost")
+        with self.assertRaises(ClientError) as refused:
+            s3.get_object(Bucket="harmed", Key="lost")
+        self.assertEqual(refused.exception.response["ResponseMetadata"]["HTTPStatusCode"], 503)
+        self.assertEqual([row["Key"] for row in s3.list_objects_v2(Bucket="harmed")["Contents"]], ["lost", "whole"])
+        self.assertEqual(drives.objects("lost"), old)
         app = s3_client(drives.port, "app", "the-apps-secret")
         app.put_object(Bucket="photos", Key="a", Body=b"newer")
         app.delete_object(Bucket="photos", Key="b")
         app.delete_bucket(Bucket="empty")
-        new = drives.objects()
+        new = drives.objects("lost")
+        self.assertEqual(new, {"harmed": old["harmed"], "photos": {"a": b"newer", "large": old["photos"]["large"]}})
+        drives.fill(lambda: "fill-stuck" in drives.findings())
+        self.assertRegex(drives.findings()["fill-stuck"]["message"], "harmed: 1 object.*lost")
+        self.assertEqual(drives.objects("lost"), new)
         # A deletion that fails at its start must not excuse what MinIO writes later.
         obstacle = drives.paths[0] / ".minio.deleted"
         obstacle.touch()
@@ -57,7 +66,7 @@ class TakeoverTests(unittest.TestCase):
             self.assertEqual([bucket["Name"] for bucket in s3.list_buckets()["Buckets"]], list(old))
             self.assertEqual(s3.get_object(Bucket="photos", Key="a")["Body"].read(), b"a")
         server.start()
-        self.assertEqual(drives.objects(), new)
+        self.assertEqual(drives.objects("lost"), new)
         self.assertEqual(server.stop(), 0)
 
         with drives.minio():
@@ -65,9 +74,14 @@ class TakeoverTests(unittest.TestCase):
             s3.create_bucket(Bucket="younger")
             s3.put_object(Bucket="younger", Key="late", Body=b"late")
         refusal = drives.refusal()
-        self.assertIn("MinIO has written to these drives since they were copied, in photos", refusal)
-        self.assertIn("were not copied", run_advice(refusal, "--accept-loss").stdout)
+        self.assertIn("MinIO has written to these drives since Ringfort took them over, in photos", refusal)
+        self.assertIn("what MinIO has written to photos", run_advice(refusal, "--accept-loss").stdout)
         server.start()
+        # That has not given up the damaged object, whose bucket keeps its files.
+        self.assertIn("Kept harmed", run_advice(log, "--delete-source").stdout)
+        self.assertEqual([(drives.paths[0] / name).exists() for name in ("harmed", "photos")], [True, False])
+        self.assertIn("in harmed that cannot be read", run_advice(refusal, "--accept-loss").stdout)
+        drives.fill()
         self.assertEqual(list(drives.findings()), ["minio-files-remain"])
         self.assertEqual(drives.objects(), new)
 
@@ -84,12 +98,41 @@ class TakeoverTests(unittest.TestCase):
         with drives.minio():
             drives.s3.create_bucket(Bucket="photos")
         drives.server.start().stop()
-        record = drives.data / "minio-takeover.json"
+        record = drives.record
         record.write_text(json.dumps(json.loads(record.read_text()) | {"is_finished": False}))
         shutil.rmtree(drives.paths[0] / ".minio.sys")
         self.assertEqual(run_advice(drives.refusal(), "--accept-loss").returncode, 0)
         drives.server.start()
         self.assertEqual(drives.objects(), {"photos": {}})
+
+    def test_files_that_are_gone_are_no_empty_bucket(self):
+        drives = Drives(self.addCleanup, 1)
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="photos")
+            drives.s3.put_object(Bucket="photos", Key="a", Body=b"a")
+        drives.server.start()
+        (drives.paths[0] / "photos").rename(aside := drives.scratch / "aside")
+        with self.assertRaisesRegex(ClientError, "503"):
+            drives.s3.head_object(Bucket="photos", Key="a")
+        drives.fill(lambda: "fill-stuck" in drives.findings())
+        self.assertIn("pass --bucket photos", run("migrate", drives.paths[0], "--accept-loss").stderr)
+        aside.rename(drives.paths[0] / "photos")
+        drives.fill()
+        shutil.rmtree(drives.paths[0] / "photos")
+        self.assertEqual(drives.objects(), {"photos": {"a": b"a"}})
+
+    def test_the_console_shows_what_was_left_out(self):
+        drives, port = Drives(self.addCleanup, 1), free_port()
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="ruled")
+            drives.mc("ilm", "rule", "add", "--expire-days", "300", "--expire-all-object-versions", "store/ruled")
+        drives.server.arguments += ["--console-address", f"127.0.0.1:{port}"]
+        drives.server.prefix.append("MINIO_BROWSER=on")
+        drives.server.start()
+        self.assertIn("ruled", drives.findings()["minio-data-left-out"]["message"])
+        root = Visitor(port)
+        root.submit(root.get(""), user=ROOT_USER[0], password=ROOT_USER[1])
+        self.assertIn("on MinIO's drives were not copied", root.get("findings").main.text)
 
     def test_a_default_bucket_is_complete_or_the_start_fails(self):
         drives = Drives(self.addCleanup, 1, MINIO_DEFAULT_BUCKETS="site")

@@ -145,6 +145,8 @@ class ApplicationTests(unittest.TestCase):
             self.assertTrue(applications.pull("old") == layer)
             self.assertTrue(applications.push("new") == applications.pull("new"))
         changed = drives.objects()
+        drives.fill()
+        self.assertTrue(drives.objects() == changed)
         self.assertEqual(drives.server.stop(), 0)
         self.assertEqual(drives.files_of_minio(), files)
 
@@ -165,17 +167,19 @@ class ApplicationTests(unittest.TestCase):
 
 
 class InterruptionTests(unittest.TestCase):
-    def test_clients_wait_for_a_migration_that_is_killed_and_stopped(self):
+    def test_a_takeover_that_is_killed_and_stopped(self):
         drives = Drives(self.addCleanup, 4)
         objects = {f"key-{number}": os.urandom(100) for number in range(3000)}
         with drives.minio(), concurrent.futures.ThreadPoolExecutor(8) as pool:
             drives.s3.create_bucket(Bucket="many")
+            for number in range(200):
+                drives.s3.create_bucket(Bucket=f"other-{number}")
             list(pool.map(lambda key: drives.s3.put_object(Bucket="many", Key=key, Body=objects[key]), objects))
         for end in (subprocess.Popen.kill, subprocess.Popen.terminate):
             command = [*drives.server.prefix, BINARY, *drives.server.arguments]
             with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
                 self.addCleanup(process.kill)
-                next(line for line in process.stderr if line.startswith("Copying 3000 version(s)"))
+                next(line for line in process.stderr if line.startswith("Found 201 bucket(s)"))
                 statuses = [drives.health(path) for path in ("live", "ready", "cluster")]
                 refused = call(drives.port, "PUT", "/many/early", b"early")
                 end(process)
@@ -185,9 +189,21 @@ class InterruptionTests(unittest.TestCase):
         self.assertIn("only a part of MinIO's data", run("up", "--data", drives.data, "--port", "0").stderr)
 
         drives.server.start()
-        pages = drives.s3.get_paginator("list_objects_v2").paginate(Bucket="many")
-        listed = {entry["Key"]: entry["ETag"].strip('"') for page in pages for entry in page["Contents"]}
-        self.assertEqual(listed, {key: hashlib.md5(body).hexdigest() for key, body in objects.items()})
+
+        def check_listing():
+            pages = drives.s3.get_paginator("list_objects_v2").paginate(Bucket="many")
+            listed = {entry["Key"]: entry["ETag"].strip('"') for page in pages for entry in page["Contents"]}
+            self.assertEqual(listed, {key: hashlib.md5(body).hexdigest() for key, body in objects.items()})
+
+        check_listing()
+        eventually(lambda: "many" in json.loads(drives.record.read_text())["digests"], "the bucket is measured")
+        ringfort("workers", "run", "bucket-fill", "--data", drives.data)
+        check_listing()
+        drives.server.kill()
+        drives.server.start()
+        check_listing()
+        drives.fill()
+        check_listing()
 
         # The loss of the first disk does not bring a deleted object back.
         drives.s3.delete_object(Bucket="many", Key="key-0")
@@ -198,19 +214,26 @@ class InterruptionTests(unittest.TestCase):
         drives.server.start()
         self.assertEqual(drives.s3.list_objects_v2(Bucket="many", Prefix="key-0")["KeyCount"], 0)
 
-    def test_the_room_is_checked_first(self):
+    def test_without_room_it_serves_and_fills_bucket_by_bucket(self):
         drives = Drives(self.addCleanup, 1)
         drives.paths[0].mkdir()
-        output("mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", drives.paths[0])
+        output("mount", "-t", "tmpfs", "-o", "size=260m", "tmpfs", drives.paths[0])
         self.addCleanup(subprocess.run, ["umount", "--lazy", drives.paths[0]])
         with drives.minio():
-            drives.s3.create_bucket(Bucket="large")
-            for number in range(6):
-                drives.s3.put_object(Bucket="large", Key=f"key-{number}", Body=os.urandom(20 * MIB))
-        self.assertIn("Nothing was copied", drives.refusal())
-        output("mount", "-o", "remount,size=400m", drives.paths[0])
+            for bucket, count in (("large", 6), ("small", 1)):
+                drives.s3.create_bucket(Bucket=bucket)
+                for number in range(count):
+                    drives.s3.put_object(Bucket=bucket, Key=f"key-{number}", Body=os.urandom(20 * MIB))
+            objects = drives.objects()
         drives.server.start()
-        self.assertEqual(len(drives.objects()["large"]), 6)
+        drives.fill(lambda: "large: the copy needs" in str(drives.findings()).replace("unreachable ", ""))
+        self.assertTrue(drives.objects() == objects)
+        self.assertIn("Kept large", run("migrate", *drives.paths, "--delete-source").stdout)
+        self.assertFalse((drives.paths[0] / "small").exists())
+        output("mount", "-o", "remount,size=600m", drives.paths[0])
+        drives.fill()
+        ringfort("migrate", *drives.paths, "--delete-source")
+        self.assertTrue(drives.objects() == objects)
 
 
 class ParityTests(unittest.TestCase):

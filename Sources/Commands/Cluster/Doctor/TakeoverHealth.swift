@@ -1,9 +1,10 @@
+package import LocalNode
 import Login
-import Monitoring
+package import Monitoring
 
 /// What `ringfort doctor` says about the data that MinIO has left on the drives of `minio server`.
-enum TakeoverHealth {
-    static func findings(in directory: ClusterDirectory) -> [Finding] {
+package enum TakeoverHealth {
+    package static func findings(in directory: ClusterDirectory) -> [Finding] {
         do { return try TakeoverRecord.read(in: directory).map { findings($0, in: directory) } ?? [] } catch {
             let fix = "Restart the node, which takes the copy on another drive."
             return [.problem("minio-record-unreadable", "\(error).", fix: fix)]
@@ -14,7 +15,8 @@ enum TakeoverHealth {
         guard record.isFinished else {
             return [
                 .problem(
-                    "minio-migration-unfinished", "Clients get 503, because MinIO's data has not all been copied yet.",
+                    "minio-migration-unfinished",
+                    "Clients get 503, because MinIO's buckets and users have not all been moved yet.",
                     fix: "Keep `minio server` running. Its log shows the progress.")
             ]
         }
@@ -31,7 +33,10 @@ enum TakeoverHealth {
         guard record.hasSource else { return [] }
         return [
             .note(
-                "minio-files-remain", "MinIO's files have been copied, and still take their space.",
+                "minio-files-remain",
+                record.filling.isEmpty
+                    ? "MinIO's files have been copied, and still take their space."
+                    : "The store serves from MinIO's files until it has copied them.",
                 fix: "When you will not go back to MinIO, run \(record.command("--delete-source")).")
         ]
     }

@@ -22,14 +22,14 @@ package struct MinIOVolumes {
     ///
     /// - Parameter certificates: a folder that is no bucket.
     package init(_ given: [String], certificates: String?) throws {
-        let resolved = given.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
+        let resolved = given.map { MountTable.resolved(absolutePath($0)) }
         folders = resolved
         hasStore = Self.hasStore(resolved[0])
         sourceDrive = resolved.first { access($0 + "/" + TakeoverRecord.systemFolder, F_OK) == 0 }
         // To a store that exists, a further folder that cannot be written is a failed disk.
         try resolved.prefix(hasStore ? 1 : resolved.count).forEach(Self.check)
         try Self.checkOrder(of: resolved)
-        let other = certificates.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
+        let other = certificates.map { MountTable.resolved(absolutePath($0)) }
         let entries = Self.entries(of: resolved[0]).filter(MinIOServer.isBucketName).map {
             (name: $0, path: "\(resolved[0])/\($0)")
         }

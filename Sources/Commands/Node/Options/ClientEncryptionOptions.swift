@@ -32,15 +32,8 @@ package struct ClientEncryptionOptions: ParsableArguments {
     /// `nil` when nothing was said.
     var chosen: ClientEncryption? {
         if let tlsCert {
-            return .files(certificate: Self.absolute(tlsCert), key: Self.absolute(tlsKey ?? tlsCert))
+            return .files(certificate: absolutePath(tlsCert), key: absolutePath(tlsKey ?? tlsCert))
         }
         return tls.map { $0 ? .own : .none }
-    }
-
-    /// The next start may be from another folder. Links stay, since renewed certificates often come as another target.
-    static func absolute(_ path: String) -> String {
-        guard !path.hasPrefix("/"), let folder = getcwd(nil, 0) else { return path }
-        defer { free(folder) }
-        return String(cString: folder) + "/" + path
     }
 }

@@ -63,7 +63,7 @@ package struct FrontendOptions: ParsableArguments {
         }
         if let accessLog {
             let isStandardError = accessLog == "-" || accessLog.lowercased() == FrontendSettings.standardError
-            let place = isStandardError ? FrontendSettings.standardError : ClientEncryptionOptions.absolute(accessLog)
+            let place = isStandardError ? FrontendSettings.standardError : absolutePath(accessLog)
             settings.accessLog = Self.isNone(accessLog) ? nil : place
         }
         if let token = metricsToken {

@@ -21,7 +21,14 @@ struct DriveSource: StoppedMinIO {
         }
     }
 
+    /// For reading objects only.
+    init(objectsOf volume: MinIOVolume) {
+        self.volume = volume
+        buckets = []
+    }
+
     var deploymentID: String { volume.deploymentID }
+    var drives: [String] { volume.drives }
     var warnings: [String] { volume.warnings }
 
     func revision() throws -> String { try volume.revision() }
@@ -167,6 +174,12 @@ private struct DriveCursor: KeyCursor {
     mutating func take() -> ObjectHistory {
         guard let stored = next else { return ObjectHistory() }
         next = walk.next()
+        return ObjectHistory(stored, in: bucket)
+    }
+}
+
+extension ObjectHistory {
+    init(_ stored: StoredKey, in bucket: S3Location) {
         let location = bucket.appending(ObjectKey(bytes: stored.key))
         let entries = stored.versions.enumerated().map { index, version in
             let milliseconds = Int64(version.modified / 1_000_000)
@@ -180,6 +193,6 @@ private struct DriveCursor: KeyCursor {
             entry.handle = version
             return entry
         }
-        return ObjectHistory(entries: entries, failure: stored.failure)
+        self.init(entries: entries, failure: stored.failure)
     }
 }

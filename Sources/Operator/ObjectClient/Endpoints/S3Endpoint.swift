@@ -21,7 +21,7 @@ package struct S3Endpoint: Sendable {
     let operatorHeaders: [HTTPField]
     /// See `EndpointSettings`.
     package let dataDirectory: String?
-    private let isVirtualHosted: Bool
+    let isVirtualHosted: Bool
 
     /// Signature Version 4 allows a week at most.
     package static let linkLifetimes = 1...604_800

@@ -8,12 +8,23 @@ struct HistoryCursor: KeyCursor {
     private var entries: ArraySlice<ObjectEntry> = []
     /// The parameters of the next page; `nil` after the last.
     private var position: [S3Parameter]? = []
+    /// Each page is four times as long as the one before, up to the store's own limit.
+    private var pageSize: Int
+
+    private static let maxPageSize = 1000
 
     /// Reads the first page.
-    init(_ bucket: S3Location, at client: S3Client, listsVersions: Bool) throws {
+    ///
+    /// - Parameter bucket: with the prefix of the keys that are wanted.
+    init(
+        _ bucket: S3Location, at client: S3Client, listsVersions: Bool, after marker: ObjectKey = ObjectKey(""),
+        pageSize: Int = maxPageSize
+    ) throws {
         self.client = client
         self.bucket = bucket
         self.listsVersions = listsVersions
+        self.pageSize = pageSize
+        if !marker.isEmpty { position = [(listsVersions ? "key-marker" : "start-after", marker.bytes)] }
         try fill()
     }
 
@@ -32,9 +43,18 @@ struct HistoryCursor: KeyCursor {
         return history
     }
 
+    /// Passes over the keys below this one. Returns `false` if that would take another page.
+    mutating func skip(to key: ObjectKey) -> Bool {
+        entries = entries.drop { $0.location.key < key }
+        return !entries.isEmpty || position == nil
+    }
+
     private mutating func fill() throws {
         while entries.isEmpty, let current = position {
-            var request = S3Request("GET", bucket, query: ["prefix": "", "encoding-type": "url"])
+            var request = S3Request(
+                "GET", bucket.root, query: ["prefix": bucket.key.description, "encoding-type": "url"])
+            if pageSize < Self.maxPageSize { request.query["max-keys"] = String(pageSize) }
+            pageSize = min(pageSize * 4, Self.maxPageSize)
             request.query[listsVersions ? "versions" : "list-type"] = listsVersions ? "" : "2"
             for (name, value) in current { request.query[name] = value.text }
             let document = try client.document(listsVersions ? "ListVersionsResult" : "ListBucketResult", request)

@@ -34,6 +34,14 @@ protocol SourceStore: Sendable {
 
 extension SourceStore {
     func smallObject(_ object: ObjectEntry, limit: Int64) throws -> (head: ObjectHead, bytes: [UInt8])? { nil }
+
+    /// `nil` unless it was a multipart upload, and the source tells where its parts end.
+    func storedParts(of object: ObjectEntry) throws -> [SourcePart]? {
+        guard let count = object.etag?.split(separator: "-").dropFirst().first.flatMap({ Int($0) }),
+            1...TransferSettings.maxParts ~= count, let parts = try parts(of: object, count: count)
+        else { return nil }
+        return parts.map(\.size).reduce(0, &+) == object.size ? parts : nil
+    }
 }
 
 /// A part of a multipart upload.
@@ -67,6 +75,8 @@ protocol MinIOSource: Sendable {
 protocol StoppedMinIO: SourceStore, MinIOSource {
     /// The same as the running MinIO tells, so that one migration can use both.
     var deploymentID: String { get }
+    /// The directories that are drives.
+    var drives: [String] { get }
     /// What the owner should know, such as that a drive is missing.
     var warnings: [String] { get }
     /// With the times of their creation.

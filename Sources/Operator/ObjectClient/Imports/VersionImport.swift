@@ -79,9 +79,7 @@ struct VersionImport: Sendable {
             try client.send(S3Request("DELETE", target, query: ["ringfort-replica": ""], headers: headers))
             return true
         }
-        guard let original = try S3Failure.ignoring(400, in: readOriginal) else {
-            throw CommandError("it cannot be read; it may be encrypted with a client's key (SSE-C)")
-        }
+        guard let original = try S3Failure.ignoring(400, in: readOriginal) else { throw Self.unreadable }
         let head = original.head
         let identity = try self.identity(head)
         if let condition = marked?.condition {
@@ -128,6 +126,10 @@ struct VersionImport: Sendable {
         guard try state(fields) != "unlocked" else { throw Self.unlocked }
     }
 
+    static var unreadable: any Error {
+        CommandError("it cannot be read; it may be encrypted with a client's key (SSE-C)")
+    }
+
     private static var unlocked: any Error {
         CommandError("it was copied without its lock; turn on object lock for the bucket and import again")
     }
@@ -148,8 +150,7 @@ struct VersionImport: Sendable {
     /// - Parameter head: `nil` for a delete marker.
     private func identity(_ head: ObjectHead?) throws -> [HTTPField] {
         var fields = [origin]
-        let isMinIOsNull = entry.isNullVersion && marked?.countsTags == true
-        if let former = recovered != nil ? head?.sourceVersion : isMinIOsNull ? "null" : entry.minIOVersionID {
+        if let former = recovered != nil ? head?.sourceVersion : entry.formerID(atMinIO: marked?.countsTags == true) {
             fields.append(HTTPField("x-ringfort-source-version", former))
         }
         // Dated before any change that a client makes here.
@@ -169,7 +170,7 @@ struct VersionImport: Sendable {
         return changes.isEmpty ? fields : fields + [HTTPField("x-ringfort-changes", changes.joined(separator: " "))]
     }
 
-    private static func lock(of head: ObjectHead, _ changes: inout [String]) throws -> [HTTPField] {
+    static func lock(of head: ObjectHead, _ changes: inout [String]) throws -> [HTTPField] {
         var fields: [HTTPField] = []
         if let mode = head.response.header("x-amz-object-lock-mode"), !mode.isEmpty {
             guard
@@ -186,13 +187,13 @@ struct VersionImport: Sendable {
         return fields
     }
 
-    private func attributes(of head: ObjectHead, tags: String) -> [HTTPField] {
+    static func attributes(of head: ObjectHead, tags: String, isRecovered: Bool = false) -> [HTTPField] {
         var fields = head.metadata.map { HTTPField($0.key, $0.value) }
         fields += head.storageHeaders.filter { !$0.isNamed("x-amz-storage-class") }.map { field in
             guard field.isNamed("x-amz-server-side-encryption-aws-kms-key-id") else { return field }
             return HTTPField(name: field.name, value: ImportSource.keyName(field.value))
         }
-        if recovered != nil { fields = head.asOriginal(fields) }
+        if isRecovered { fields = head.asOriginal(fields) }
         return tags.isEmpty ? fields : fields + [HTTPField("x-amz-tagging", tags)]
     }
 
@@ -233,14 +234,14 @@ struct VersionImport: Sendable {
         let tags = mayHaveTags ? try source.tagQuery(of: entry) : ""
         let ciphertext = Self.ciphertext(in: head.response)
         let commit = identity + mark(tags: tags) + condition
-        var headers = attributes(of: head, tags: tags) + ciphertext
+        var headers = Self.attributes(of: head, tags: tags, isRecovered: recovered != nil) + ciphertext
         let claimed = try ciphertext.isEmpty && hasReliableETag(head) ? head.etagDigest : nil
         let digest = requiresETag ? claimed : nil
         func compare(_ etag: String?) {
             guard !requiresETag, claimed != nil, etag.map(ObjectEntry.unquoted) != object.etag else { return }
             marked?.randomETags?.note()
         }
-        let stored = try storedParts(of: object)
+        let stored = try source.storedParts(of: object)
         let known = stored?.map(\.size)
         guard ciphertext.isEmpty || known != nil || object.etag?.contains("-") != true else { throw Self.unknownParts }
         guard known != nil || object.size > Self.partSize else {
@@ -316,16 +317,8 @@ struct VersionImport: Sendable {
         return try S3Failure.ignoring(403, 404) { (upload, try upload.storedParts()) }
     }
 
-    /// `nil` unless it was a multipart upload, and the source tells where its parts end.
-    private func storedParts(of object: ObjectEntry) throws -> [SourcePart]? {
-        guard let count = object.etag?.split(separator: "-").dropFirst().first.flatMap({ Int($0) }),
-            1...TransferSettings.maxParts ~= count, let parts = try source.parts(of: object, count: count)
-        else { return nil }
-        return parts.map(\.size).reduce(0, &+) == object.size ? parts : nil
-    }
-
     /// The header with the copy's checksum, if that is of all its bytes.
-    private static func checksum(of head: ObjectHead) -> [HTTPField] {
+    static func checksum(of head: ObjectHead) -> [HTTPField] {
         guard let (checksum, partCount) = head.checksum, partCount == nil else { return [] }
         return head.response.headers.filter { $0.isNamed(checksum.algorithm.header.description) }
     }
@@ -376,8 +369,9 @@ struct VersionImport: Sendable {
 }
 
 extension ObjectEntry {
-    /// Its version id, if that is a UUID as MinIO writes them.
-    fileprivate var minIOVersionID: String? {
+    /// Its version id, if that is a UUID as MinIO writes them, or MinIO's `null`.
+    func formerID(atMinIO: Bool) -> String? {
+        if atMinIO, isNullVersion { return "null" }
         guard let groups = versionID?.split(separator: "-", omittingEmptySubsequences: false),
             groups.map(\.count) == [8, 4, 4, 4, 12], groups.joined().allSatisfy("0123456789abcdef".contains)
         else { return nil }

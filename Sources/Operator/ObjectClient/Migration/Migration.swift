@@ -1,3 +1,4 @@
+import Glibc
 import HTTPClient
 import JSON
 import LocalNode
@@ -43,12 +44,13 @@ package struct Migration {
         package var rootKey: Key?
         /// How many bytes of objects the store here can take, if that is known.
         package var freeBytes: Int64?
+        /// Set if the store is to serve the objects from the source at once, and to copy them itself.
+        package var sources: BucketSources?
+        /// With `sources`: whether the run walks the source, for which the store's copying waits.
+        package var measures = true
 
         package init() {}
     }
-
-    /// An estimate of what a version takes here besides its bytes.
-    private static let overheadBytes: Int64 = 1024
 
     private let source: ImportSource
     private let client: S3Client
@@ -87,11 +89,7 @@ package struct Migration {
     }
 
     init(from source: ImportSource, to client: S3Client, options: Options, progress: ImportProgress) throws {
-        let listing = try client.send(S3Request("GET", nil))
-        guard listing.header("X-Trans-Id") != nil,
-            let account = S3ResponseBody(listing.body).root?.child("Owner")?.value(of: "ID")
-        else { throw ImportPass.unsuitableTarget }
-        self.account = account
+        account = Array(try client.account().utf8)
         self.source = source
         self.client = client
         self.options = options
@@ -106,6 +104,7 @@ package struct Migration {
             record.entries = [:]
             record.buckets = [:]
             record.freed = []
+            record.served = [:]
         }
     }
 
@@ -117,33 +116,88 @@ package struct Migration {
             throw CommandError("--adopt names \(stray.bucket), which is neither here nor among the buckets to move")
         }
         report.buckets = buckets.count
+        let served = options.sources.map {
+            ServedBuckets(
+                source: source, client: client, account: account.text, sources: $0, record: record, options: options)
+        }
+        if let served {
+            try forEach(buckets, "Creating") { try $0.serve($1, served) }
+            // For so long, a proxy may still know a bucket without its base.
+            if options.measures, record.served.values.contains("") { sleep(2) }
+        } else {
+            try copy(buckets)
+        }
+        try moveIdentities()
+        try forEach(buckets, "Configuring") { try $0.configure($1) }
+        if !isDryRun, served == nil { try compareObjects() }
+        try forEach(buckets, "Configuring") { try $0.sync([.lifecycle], of: $1) }
+        if moves(.notifications) { try moveNotifications(of: buckets) }
+        guard !isDryRun else {
+            if let lack = options.lackOfRoom(for: report.objects, from: source) {
+                note(ImportFinding(kind: .failed, name: "room", reason: lack))
+            }
+            return try finish()
+        }
+        try forEach(buckets.filter(suspended.contains), "Configuring") { try $0.suspend($1) }
+        isComparing = true
+        try forEach(buckets, "Comparing") { try $0.sync(Part.allCases, of: $1) }
+        try moveIdentities()
+        if let served, options.measures { try measure(buckets, served) }
+        report.verifiedBuckets = Set(buckets.map(\.bucket)).subtracting(report.incompleteBuckets)
+            .subtracting(report.filling ?? [])
+        return try finish()
+    }
+
+    private mutating func copy(_ buckets: [S3Location]) throws {
+        if let bucket = buckets.first(where: { record.served[$0.bucket] != nil }) {
+            throw CommandError(
+                "clients have been switched to \(bucket.bucket), and a copy would bring back what they have deleted. "
+                    + "Pass --serve again, or --skip-bucket \(bucket.bucket)")
+        }
         if !isDryRun { try requireRoom(for: buckets) }
         try forEach(buckets, "Copying") { migration, bucket in
             try migration.prepare(bucket)
             try migration.copyObjects(of: bucket)
         }
         try deleteBuckets(besides: buckets)
-        try moveIdentities()
-        try forEach(buckets, "Configuring") { try $0.configure($1) }
-        if !isDryRun { try compareObjects() }
-        try forEach(buckets, "Configuring") { try $0.sync([.lifecycle], of: $1) }
-        if moves(.notifications) { try moveNotifications(of: buckets) }
-        guard !isDryRun else {
-            if let lack = lackOfRoom(for: report.objects) {
-                note(ImportFinding(kind: .failed, name: "room", reason: lack))
-            }
-            return try finish()
+    }
+
+    private mutating func suspend(_ bucket: S3Location) throws {
+        try Bucket(bucket, client).setVersioning(false)
+        suspended.remove(bucket)
+        record.entries[Self.versioningEntry(of: bucket)] = nil
+        try record.save()
+    }
+
+    // MARK: Serving
+
+    /// What clients write there from now on is the source's users', so it holds no setting back.
+    private mutating func serve(_ bucket: S3Location, _ served: ServedBuckets) throws {
+        if try served.resume(bucket) {
+            // Clients have deleted it.
+            if !bucketsHere.contains(bucket) { abandoned.insert(bucket) }
+            return foreignVersions[bucket] = 0
         }
-        try forEach(buckets.filter(suspended.contains), "Configuring") { migration, bucket in
-            try Bucket(bucket, migration.client).setVersioning(false)
-            migration.record.entries[Self.versioningEntry(of: bucket)] = nil
-            try migration.record.save()
+        guard try !bucketsHere.contains(bucket) || !client.hasVersions(in: bucket) else {
+            throw CommandError(
+                "--serve needs a bucket that is empty here. Go on without it, with --bucket \(bucket.bucket)")
         }
-        isComparing = true
-        try forEach(buckets, "Comparing") { try $0.sync(Part.allCases, of: $1) }
-        try moveIdentities()
-        report.verifiedBuckets = Set(buckets.map(\.bucket)).subtracting(report.incompleteBuckets)
-        return try finish()
+        foreignVersions[bucket] = 0
+        try prepare(bucket)
+        if suspended.contains(bucket) { try suspend(bucket) }
+        try served.attach(bucket)
+    }
+
+    private mutating func measure(_ buckets: [S3Location], _ served: ServedBuckets) throws {
+        if report.failures.count == 0 { progress.say("Clients can use the store now. Measuring the source.") }
+        var due = ImportTotals()
+        report.filling = []
+        try forEach(buckets, "Measuring") { migration, bucket in
+            let found = try served.measure(bucket, besides: &due, progress: migration.progress)
+            if migration.source.client != nil { migration.listedKeys[bucket.bucket] = found.keys }
+            if !found.isFilled { migration.report.filling?.append(bucket.bucket) }
+            for finding in found.findings { migration.note(finding) }
+        }
     }
 
     /// Adds what clients would miss although the run has written all that it meant to.
@@ -243,15 +297,7 @@ package struct Migration {
                 due.add(totals)
             } catch  where !endsRun(error) {}
         }
-        if let lack = lackOfRoom(for: due) { throw CommandError("nothing was copied: \(lack)") }
-    }
-
-    private func lackOfRoom(for due: ImportTotals) -> String? {
-        let needed = due.bytes &+ Int64(due.imported) * Self.overheadBytes
-        guard let free = options.freeBytes, moves(.room), needed > free else { return nil }
-        let inSteps = source.client == nil ? "move a few buckets at a time with --bucket and --delete-source, " : ""
-        return "the objects need about \(readableSize(needed)), and the store has room for \(readableSize(free)). "
-            + "Add disks, \(inSteps)or pass --skip room."
+        if let lack = options.lackOfRoom(for: due, from: source) { throw CommandError("nothing was copied: \(lack)") }
     }
 
     /// Counts what a copy would do, from the listings.
@@ -430,6 +476,7 @@ package struct Migration {
         guard options.buckets.isEmpty else { return }
         let gone = record.buckets.keys.sorted().map { S3Location(bucket: $0) }
             .filter { bucketsHere.contains($0) && !present.contains($0) && !record.freed.contains($0.bucket) }
+            .filter { record.served[$0.bucket] == nil }
         try forEach(gone, "Deleting") { migration, bucket in try migration.delete(bucket, hasOthers: !present.isEmpty) }
     }
 

@@ -19,6 +19,7 @@ final class MigrationRecord {
         let items: [String: [String]]
         let buckets: [String: Bool]
         let freed: [String]?
+        let served: [String: String]?
     }
 
     var entries: [String: Entry] = [:]
@@ -26,6 +27,8 @@ final class MigrationRecord {
     var buckets: [String: Bool] = [:]
     /// The buckets whose files were deleted at the source because they are here. Their copies stay.
     var freed: Set<String> = []
+    /// The buckets of `--serve`, each with the digest of its source. That is empty until it has been measured.
+    var served: [String: String] = [:]
     let path: String
     /// `nil` in a dry run, which saves nothing.
     private let lock: OpenFile?
@@ -58,6 +61,7 @@ final class MigrationRecord {
         }
         buckets = saved.buckets
         freed = Set(saved.freed ?? [])
+        served = saved.served ?? [:]
     }
 
     private static func lock(_ path: String) throws -> OpenFile {
@@ -76,7 +80,7 @@ final class MigrationRecord {
         guard lock != nil else { return }
         let contents = Contents(
             source: source, items: entries.mapValues { [$0.source, $0.target] }, buckets: buckets,
-            freed: freed.isEmpty ? nil : freed.sorted())
+            freed: freed.isEmpty ? nil : freed.sorted(), served: served.isEmpty ? nil : served)
         let bytes = JSONFile(path, version: Self.version).encode(contents)
         try AtomicFile.update(bytes, at: path, mode: 0o600, usesReserve: false)
     }

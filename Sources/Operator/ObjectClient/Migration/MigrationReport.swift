@@ -69,6 +69,8 @@ package struct MigrationReport {
     /// Whether no user and no setting was skipped.
     var coversServer = false
     var sourceDeletion: SourceDeletion?
+    /// With `--serve`: the buckets that the store has yet to finish copying.
+    var filling: [String]?
 
     private var differenceCount: Int { differences.count + (acceptsNotMoved ? 0 : notMoved.count) }
 
@@ -81,6 +83,7 @@ package struct MigrationReport {
             "not_checked": unchecked, "foreign_users": foreignUsers, "failure_count": failures.count,
             "failures": failures.first.map(\.json), "difference_count": differenceCount,
             "differences": differences.first.map(\.json), "source_deletion": sourceDeletion?.json,
+            "filling": filling,
         ])
     }
 
@@ -112,8 +115,14 @@ package struct MigrationReport {
     private var totals: [String] {
         let (copied, updated, deleted, written) =
             isDryRun ? ("to copy", "to update", "to delete", "to write") : ("copied", "updated", "deleted", "written")
+        let served = filling.map { names in
+            names.isEmpty
+                ? "No bucket needs the source any more."
+                : "Keep the source as it is: the store serves \(names.abridged) from it, and is copying the objects."
+        }
         return [
-            "Objects in \(buckets) bucket(s): \(objects.imported) \(copied) (\(readableSize(objects.bytes))), "
+            served
+                ?? "Objects in \(buckets) bucket(s): \(objects.imported) \(copied) (\(readableSize(objects.bytes))), "
                 + "\(objects.updated) \(updated), \(objects.deleted) \(deleted), \(objects.present) already here.",
             "Buckets, settings, policies, users and keys: \(itemsWritten) \(written), \(itemsDeleted) \(deleted).",
         ] + (failures.count > 0 ? ["\(failures.count) failure(s)."] : [])

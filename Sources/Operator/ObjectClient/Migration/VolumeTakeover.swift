@@ -10,7 +10,7 @@ package struct VolumeTakeover {
 
     package init(_ record: TakeoverRecord) { self.record = record }
 
-    /// `nil` unless `minio server` has finished copying these drives, or can no longer finish.
+    /// `nil` unless `minio server` has let clients in on these drives, or can no longer do so.
     package init?(drives: [String]) throws {
         guard let found = try TakeoverRecord.read(on: drives, clusterID: nil), found.isFinished || !found.hasSource
         else { return nil }
@@ -24,25 +24,28 @@ package struct VolumeTakeover {
         record.drives = drives
     }
 
-    /// Walks the metadata of all buckets, and notes their state as that which is copied.
-    @discardableResult
-    package mutating func note(_ volume: MinIOVolume, progress: ImportProgress) throws -> [VolumeSurvey] {
-        defer { progress.end() }
-        let known = record.digests
+    /// Notes the state of all but the buckets, which takes no walk.
+    package mutating func noteSystem(_ volume: MinIOVolume) throws {
         record.fingerprint = try volume.revision()
         // Identities that cannot be read are an omission of the migration, and no reason to stop it.
         record.digests = [TakeoverRecord.systemFolder: (try? volume.identityFingerprint()) ?? ""]
-        return try volume.buckets().map { bucket in
+    }
+
+    /// Walks the metadata of all buckets, and notes their state as that which is copied.
+    private mutating func note(_ volume: MinIOVolume, progress: ImportProgress) throws {
+        defer { progress.end() }
+        let known = Set(record.digests.keys).union(record.filling)
+        try noteSystem(volume)
+        for bucket in try volume.buckets() {
             progress.begin("Reading MinIO's bucket \(bucket)")
             let survey = try volume.survey(of: bucket) { progress.advance(keys: $0) }
             // A start script may have made a folder since the copy.
-            let isOnlyFolder = record.isFinished && known[bucket] == nil && survey.versions + survey.unreadable == 0
+            let isOnlyFolder = record.isFinished && !known.contains(bucket) && survey.versions + survey.unreadable == 0
             if !isOnlyFolder { record.digests[bucket] = survey.fingerprint }
-            return survey
         }
     }
 
-    /// Records the end of the copy, and what it has left out.
+    /// Records that clients can be let in, and what has been left out.
     package mutating func finish(with report: MigrationReport) throws {
         // The comparison finds again what has failed. The name of a version's failure includes its reason.
         let failed = report.failures.first.map { $0.name + ": " }
@@ -69,9 +72,11 @@ package struct VolumeTakeover {
         let changed = changes(to: present.record)
         guard changed.isEmpty else {
             let stores = record.drives.map { Quoting.shell($0 + "/.ringfort") }.joined(separator: " ")
+            // What the store had not measured yet cannot be compared.
+            let isCertain = !changed.allSatisfy { record.filling.contains($0) && record.digests[$0] == nil }
             throw CommandError(
-                "MinIO has written to these drives since they were copied, in \(changed.abridged). To go on with "
-                    + "Ringfort's data and without those changes, run \(record.command("--accept-loss")). To copy "
+                "MinIO \(isCertain ? "has" : "may have") written to these drives since Ringfort took them over, in "
+                    + "\(changed.abridged). To go on with Ringfort's data, which may lack those changes, run \(record.command("--accept-loss")). To copy "
                     + "MinIO's data anew, and lose what clients have written to Ringfort, move these away: \(stores)")
         }
         record.fingerprint = present.record.fingerprint
@@ -86,16 +91,33 @@ package struct VolumeTakeover {
     }
 
     /// Gives up what was not copied, and what MinIO has written since. Returns lines that say what that was.
-    package mutating func acceptLoss(progress: ImportProgress, confirm: (String) throws -> Void) throws -> [String] {
+    ///
+    /// - Parameters:
+    ///   - sources: `nil` if the store is not running.
+    ///   - buckets: those whose files may be given up altogether, if they cannot be read.
+    package mutating func acceptLoss(
+        _ sources: BucketSources?, in buckets: [S3Location], progress: ImportProgress, confirm: (String) throws -> Void
+    )
+        throws -> [String]
+    {
         var present = self
         // Drives that are beyond reading have nothing that could be compared.
-        if let volume = try? MinIOVolume(record.drives) { try present.note(volume, progress: progress) }
+        let volume = try? MinIOVolume(record.drives)
+        if let volume { try present.note(volume, progress: progress) }
+        let fills =
+            try sources?.losses(
+                among: buckets.isEmpty ? record.filling : buckets.map(\.bucket), in: record.account,
+                mayAbandon: !buckets.isEmpty || !record.hasSource, progress: progress
+            ) { $0.endpoint == nil } ?? []
+        present.record.isAbandoned =
+            !record.hasSource && (!record.isFinished || sources == nil && !record.filling.isEmpty)
         let changed = changes(to: present.record)
         var losses = changed.isEmpty ? [] : ["what MinIO has written to \(changed.abridged)"]
         if record.omissionCount > 0 {
             losses.append("\(record.omissionCount) object(s) or setting(s) that were not copied")
         }
-        if !record.isFinished { losses.append("what had not been copied when MinIO's files were removed") }
+        if present.record.isAbandoned { losses.append("what had not been copied when MinIO's files were removed") }
+        losses += fills.map(\.description)
         guard !losses.isEmpty else { return ["Nothing on MinIO's drives has been left out."] }
         try confirm("Go on without \(losses.joined(separator: ", and "))?")
         record = present.record
@@ -105,6 +127,7 @@ package struct VolumeTakeover {
             .sorted()
         (record.omissions, record.omissionCount, record.incompleteBuckets) = ([], 0, [])
         try record.save()
+        for loss in fills { try sources?.accept(loss) }
         return ["The store goes on without \(losses.joined(separator: ", and ")). No file has been deleted."]
     }
 
@@ -121,15 +144,25 @@ package struct VolumeTakeover {
 
     /// Deletes the files of the buckets that were copied whole, and the rest if nothing was left out.
     ///
-    /// - Returns: lines that say what was done. Files remain if `record` has omissions.
-    package mutating func deleteSource(progress: ImportProgress, confirm: (String) throws -> Void) throws -> [String] {
+    /// - Returns: lines that say what was done. Files remain if `record` has omissions, or buckets are filling.
+    package mutating func deleteSource(
+        _ sources: BucketSources?, progress: ImportProgress, confirm: (String) throws -> Void
+    )
+        throws -> [String]
+    {
         guard record.hasSource else { return ["MinIO's files have been deleted already."] }
-        guard DirectoryLock.holder(of: record.drives[0] + "/.ringfort") != nil else {
+        guard let sources else {
             throw CommandError("the store is not running. Start it, and check your data there first")
         }
         let volume = try MinIOVolume(record.drives)
         try volume.requireStopped()
-        let kept = record.omissionCount == 0 ? [] : record.incompleteBuckets + [TakeoverRecord.systemFolder]
+        guard record.filling.allSatisfy({ record.digests[$0] != nil }) else {
+            throw CommandError("the store is still measuring MinIO's files, and has copied none yet")
+        }
+        record.filling = try record.filling.filter { try sources.attachment(of: $0, in: record.account) != nil }
+        let isComplete = record.omissionCount == 0 && record.filling.isEmpty
+        let kept =
+            isComplete ? [] : Set(record.incompleteBuckets + record.filling).sorted() + [TakeoverRecord.systemFolder]
         let due = try Set(record.digests.keys).union(volume.buckets()).subtracting(kept)
         let buckets = due.filter { $0 != TakeoverRecord.systemFolder }.sorted()
         try confirm("Delete MinIO's files of \(buckets.count) bucket(s)? There is no way back to MinIO then.")
@@ -154,9 +187,14 @@ package struct VolumeTakeover {
         try record.save()
         var lines = ["Deleted MinIO's files of \(buckets.count) bucket(s)."]
         if !remaining.isEmpty { lines.append("These stay, because they hold other files: \(remaining.abridged).") }
-        guard !kept.isEmpty else { return lines }
+        if !record.filling.isEmpty {
+            lines.append(
+                "Kept \(record.filling.abridged), which the store has not finished copying. See `ringfort doctor`.")
+        }
+        guard record.omissionCount > 0 else { return lines }
+        let incomplete = record.incompleteBuckets + [TakeoverRecord.systemFolder]
         return lines + [
-            "Kept \(kept.abridged), because \(record.omissionCount) object(s) or setting(s) were not copied. `ringfort "
+            "Kept \(incomplete.abridged), because \(record.omissionCount) object(s) or setting(s) were not copied. `ringfort "
                 + "doctor` names them, and \(record.command("--accept-loss")) gives them up."
         ]
     }

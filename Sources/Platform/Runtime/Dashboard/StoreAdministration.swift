@@ -84,12 +84,15 @@ package final class StoreAdministration: ServiceAssembly {
     func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
         let directory = context.directory
         let nodes = try NodeView.all(map, client)
+        let ofState =
+            try StateReport.findings(of: nodes, CallClient(client.client, in: directory), data: directory.path)
+            + TakeoverHealth.findings(in: directory)
         let findings =
             try ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
             + LossHealth(client, in: directory, nodes: nodes).findings()
             + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
                 member: MemberFile.open(directory), devices: map.devices(of: context.nodeID))
-            + context.health.report.findings
+            + ofState + context.health.report.findings
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in
                 let report = view.status?.devices.first { Int($0.device) == device.id }

@@ -112,7 +112,7 @@ extension BucketSnapshots {
         throw OperationError(.conflict, "Snapshots and forks need `ringfort upgrade finish`.")
     }
 
-    private func requireSupport(_ head: TableHead, _ origin: Snapshot.Origin) async throws(OperationError) {
+    func requireSupport(_ head: TableHead, _ origin: Snapshot.Origin) async throws(OperationError) {
         try requireUpgrade()
         guard !loop.cluster.isEventual(head.policy) else {
             throw OperationError(.conflict, "A bucket with eventual consistency can't have snapshots or forks.")

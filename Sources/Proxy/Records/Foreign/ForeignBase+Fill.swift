@@ -60,11 +60,12 @@ extension ForeignBase {
             return [Self.error(about: key.name, ForeignProblem(reason)).asFailure.detail]
         }
         remember(entry)
-        var failures: [String] = []
+        var failures = key.omission.map { [Self.error(about: key.name, ForeignProblem($0)).asFailure.detail] } ?? []
         for (index, version) in key.versions.enumerated() {
-            let layout = ForeignLayout(key: key.name, version: version, keepsVersions: entry.keepsVersions)
             do {
-                if layout.ownETag == nil { try await fillParts(of: detailed(layout), beside: place, copy) }
+                let layout = try await detailed(
+                    ForeignLayout(key: key.name, version: version, keepsVersions: entry.keepsVersions))
+                if layout.ownETag == nil { try await fillParts(of: layout, beside: place, copy) }
                 try await copy(place.beside(layout.name))
                 if index == 0, entry.keepsVersions, !version.isDeleteMarker { try await copy(place.beside(key.name)) }
             } catch {
@@ -84,7 +85,7 @@ extension ForeignBase {
         let parts = layout.partNames.map(place.beside)
         for part in parts { try await copy(part) }
         try await copy(place.beside(layout.markerName))
-        guard layout.knowsParts, layout.version.details?.hasMD5ETag == true else { return }
+        guard layout.knowsParts, layout.version.details?.checksBytes == true else { return }
         var digests: [UInt8] = []
         for part in parts {
             // The sweeper has deleted it.

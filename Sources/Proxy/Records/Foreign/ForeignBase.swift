@@ -61,8 +61,8 @@ struct ForeignBase {
         return switch name {
         case .key: layouts.first.flatMap { $0.version.isDeleteMarker ? nil : $0 }
         case .version(let id): found.keepsVersions ? layouts.first { $0.version.id == id } : nil
-        case .part(_, let id): layouts.first { $0.version.id == id && $0.ownETag == nil }
-        case .marker(let upload): layouts.first { $0.ownETag == nil && $0.upload == upload }
+        case .part(_, let id): layouts.first { $0.version.id == id }
+        case .marker(let upload): layouts.first { $0.upload == upload }
         }
     }
 
@@ -86,7 +86,7 @@ struct ForeignBase {
         guard !layout.version.isDeleteMarker else { return record(plain, at: target, of: layout, bytes: ByteBuffer()) }
         let (head, cipher) = try await encrypted(plain, of: layout)
         if let manifest { return record(head, at: target, of: layout, bytes: ByteBuffer(bytes: manifest)) }
-        let md5 = layout.version.details?.hasMD5ETag == true ? head.etag : nil
+        let md5 = layout.version.details?.checksBytes == true ? head.etag : nil
         let body = ForeignBody(self, layout, extent: 0..<head.size, cipher: cipher, expectedMD5: md5)
         return try await record(head, at: target, of: layout, body: body, wantsBody: wantsBody)
     }
@@ -95,7 +95,9 @@ struct ForeignBase {
         async throws(OperationError) -> Found?
     {
         let parts = layout.parts
-        guard parts.indices.contains(number - 1), layout.partName(number) == target.object else { return nil }
+        guard layout.ownETag == nil, parts.indices.contains(number - 1), layout.partName(number) == target.object else {
+            return nil
+        }
         let extent = parts[number - 1]
         let plain = ObjectHead(
             target, etag: ForeignLayout.unknownETag, size: Int64(extent.count),
@@ -185,11 +187,11 @@ struct ForeignBase {
         do { return try await loop.value(of: promise.futureResult) } catch { throw Self.error(about: key, error) }
     }
 
-    /// Only the log gets the reason, which may have paths and addresses. It is `corrupt` if only that key is affected.
+    /// Only the log gets the reason, which may have paths and addresses.
     static func error(about key: [UInt8]?, _ error: any Error) -> OperationError {
         let name = key.map { String(decoding: $0, as: UTF8.self).debugDescription }
-        let isLasting = (error as? ForeignProblem)?.isTemporary == false
-        let failure = StorageFailure(isLasting ? .corrupt : .unreachable, (name.map { "\($0): " } ?? "") + "\(error)")
+        let reason = (error as? ForeignProblem)?.reason ?? .unreachable
+        let failure = StorageFailure(reason, (name.map { "\($0): " } ?? "") + "\(error)")
         let subject = name.map { "The object \($0)" } ?? "The listing"
         return OperationError(.unavailable, "\(subject) cannot be read from the store that this bucket is moving from.")
             .caused(by: .storage(failure))
@@ -197,9 +199,9 @@ struct ForeignBase {
 }
 
 extension ForeignBody {
-    /// A part's head with its MD5, once that is known.
+    /// The head with the MD5 of the bytes, once that is known. That of a part is not known before.
     func completing(_ head: ObjectHead) -> ObjectHead {
-        guard let md5, head.etag == ForeignLayout.unknownETag else { return head }
+        guard let md5 else { return head }
         var head = head
         head.etag = md5
         return head

@@ -34,7 +34,13 @@ final class ForeignBody {
     private var size: Int64 { Int64(extent.count) }
 
     /// For a small body.
-    func readAll() async throws(OperationError) -> ByteBuffer { try await read(0..<size, hash: Hash()) }
+    func readAll() async throws(OperationError) -> ByteBuffer {
+        encrypted(try await read(0..<size, hash: Hash()), at: 0)
+    }
+
+    private func encrypted(_ bytes: ByteBuffer, at offset: Int64) -> ByteBuffer {
+        cipher?.applied(to: bytes, at: offset) ?? bytes
+    }
 
     func pull(_ range: Range<Int64>, onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void)
         -> any BodyStream
@@ -50,11 +56,11 @@ final class ForeignBody {
     /// The last piece of a body is withheld if the whole does not match its ETag.
     private func read(_ range: Range<Int64>, hash: Hash?) async throws(OperationError) -> ByteBuffer {
         let wanted = extent.lowerBound + range.lowerBound..<extent.lowerBound + range.upperBound
-        let piece = try await base.call(about: key) { [version, cipher] source in
+        let piece = try await base.call(about: key) { [version] source in
             let bytes = ByteBuffer(bytes: try wanted.isEmpty ? [] : source.read(wanted, of: version))
             guard bytes.readableBytes == wanted.count else { throw ForeignProblem("it has another size than listed") }
             hash?.digest.update(bytes)
-            return cipher?.applied(to: bytes, at: range.lowerBound) ?? bytes
+            return bytes
         }
         guard let hash, range.upperBound == size else { return piece }
         md5 = hash.digest.finish()
@@ -106,7 +112,7 @@ final class ForeignBody {
             while isFlowing, piece.readableBytes > 0,
                 let chunk = piece.readSlice(length: min(piece.readableBytes, ForeignBody.chunkSize))
             {
-                onChunk?(chunk)
+                onChunk?(body.encrypted(chunk, at: rest.lowerBound - Int64(piece.readableBytes + chunk.readableBytes)))
             }
             isDelivering = false
             guard piece.readableBytes == 0, !isReading, onEnd != nil else { return }

@@ -51,7 +51,9 @@ struct ForeignLayout {
     /// The ETag of an object that is stored in one record; `nil` for a multipart object.
     var ownETag: [UInt8]? {
         guard !version.isDeleteMarker else { return BodyDigest.ofEmptyBody }
-        guard version.etag.count == 32, version.size <= Self.maxPartSize, !version.needsParts else { return nil }
+        guard version.etag.count == 32, version.size <= Self.maxPartSize, version.details?.hasMD5ETag != false else {
+            return nil
+        }
         return ByteText.bytes(hex: version.etag)
     }
 
