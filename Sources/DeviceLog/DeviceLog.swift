@@ -138,12 +138,12 @@ package final class DeviceLog: Sendable {
             maximumSpares: configuration.maximumSpareSegments)
         let found: Found
         do {
-            found = try Self.recover(index, files, directory, configuration, logger)
+            found = try Found.recover(index, files, directory, configuration, logger)
         } catch {
             guard error == .corrupt else { throw error }
             logger.error("The index is damaged and is rebuilt from the log")
             try index.erase()
-            found = try Self.recover(index, files, directory, configuration, logger)
+            found = try Found.recover(index, files, directory, configuration, logger)
         }
         let recovered = found.recovered
         catalog = found.catalog
@@ -170,30 +170,6 @@ package final class DeviceLog: Sendable {
                 lock: lock, unconfirmedAfterRestart: recovered.unconfirmed,
                 restartFloor: recovered.oldestUnconfirmed, flushed: recovered.flushed,
                 audit: AuditCheckpoint(in: directory)))
-    }
-
-    private struct Found {
-        let catalog: Catalog
-        let blobs: BlobFiles
-        let recovered: Recovery.Result
-    }
-
-    /// Brings index, log and blobs together; throws `.corrupt` when the index is damaged.
-    private static func recover(
-        _ index: any IndexStore, _ files: SegmentFiles, _ directory: DeviceDirectory, _ configuration: Configuration,
-        _ logger: Logger
-    ) throws(DeviceLogError) -> Found {
-        let catalog = Catalog(index: index)
-        var configuration = configuration
-        // The search for the end of the log reads as far as the longest record can reach.
-        if !directory.holdsPackedBodies { configuration.maximumPackedBody = 0 }
-        let recovered = try Recovery(catalog: catalog, files: files, configuration: configuration, logger: logger).run()
-        let first = UInt64(recovered.nextSegment) << 32
-        catalog.beginJournals(limit: configuration.journalEntries, origin: first)
-        let blobs = BlobFiles(
-            directory: directory.blobs, fileSystem: directory.fileSystem,
-            first: try catalog.lastBlob(from: first).map { $0 + 1 } ?? first, configuration: configuration)
-        return Found(catalog: catalog, blobs: blobs, recovered: recovered)
     }
 
     // MARK: Objects
@@ -410,6 +386,31 @@ package final class DeviceLog: Sendable {
         } catch {
             throw DeviceLogError(error)
         }
+    }
+}
+
+/// What a start finds on a device.
+private struct Found {
+    let catalog: Catalog
+    let blobs: BlobFiles
+    let recovered: Recovery.Result
+
+    /// Brings index, log and blobs together; throws `.corrupt` when the index is damaged.
+    static func recover(
+        _ index: any IndexStore, _ files: SegmentFiles, _ directory: DeviceDirectory, _ configuration: Configuration,
+        _ logger: Logger
+    ) throws(DeviceLogError) -> Found {
+        let catalog = Catalog(index: index)
+        var configuration = configuration
+        // The search for the end of the log reads as far as the longest record can reach.
+        if !directory.holdsPackedBodies { configuration.maximumPackedBody = 0 }
+        let recovered = try Recovery(catalog: catalog, files: files, configuration: configuration, logger: logger).run()
+        let first = UInt64(recovered.nextSegment) << 32
+        catalog.beginJournals(limit: configuration.journalEntries, origin: first)
+        let blobs = BlobFiles(
+            directory: directory.blobs, fileSystem: directory.fileSystem,
+            first: try catalog.lastBlob(from: first).map { $0 + 1 } ?? first, configuration: configuration)
+        return Found(catalog: catalog, blobs: blobs, recovered: recovered)
     }
 }
 

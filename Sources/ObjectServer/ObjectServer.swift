@@ -73,7 +73,7 @@ package final class ObjectServer: StorageHandler {
         case .replication(.objects(let query)): objects(query, call: call)
         case .replication(.walk(let query)): walk(query, call: call)
         case .replication(.journal(let query)): journal(query, call: call)
-        case .replication(.fence(let request)): fence(request, call: call)
+        case .replication(.fence(let request)): FenceCall.run(request, on: self, call: call)
         case .replication(.passes): passes(call)
         case .replication(.reclaim(let reclaim)): self.reclaim(reclaim, call: call)
         case .replication(.fetch(let fetch)): self.fetch(fetch, call: call)

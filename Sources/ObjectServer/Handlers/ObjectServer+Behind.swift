@@ -166,17 +166,17 @@ extension ObjectServer {
             }
         }
     }
+}
 
-    private func isBetter(
-        _ version: ReplicaVersion, thanOwn key: ObjectKey, in log: DeviceLog, on eventLoop: any EventLoop
-    ) -> EventLoopFuture<Bool> {
-        let present =
-            (try? log.version(of: key, mayBlock: false)).map { eventLoop.makeSucceededFuture($0) }
-            ?? log.workers.run(on: eventLoop, inBackground: false) { try log.version(of: key) }
-        return present.map { present in
-            guard let kind = ReplicaVersion.Kind(present.kind) else { return true }
-            let own = ReplicaVersion(hash: key.hash, timestamp: Timestamp(rawValue: present.timestamp), kind: kind)
-            return VersionDifference.isBetter(version, than: own)
-        }.recover { _ in true }
-    }
+private func isBetter(
+    _ version: ReplicaVersion, thanOwn key: ObjectKey, in log: DeviceLog, on eventLoop: any EventLoop
+) -> EventLoopFuture<Bool> {
+    let present =
+        (try? log.version(of: key, mayBlock: false)).map { eventLoop.makeSucceededFuture($0) }
+        ?? log.workers.run(on: eventLoop, inBackground: false) { try log.version(of: key) }
+    return present.map { present in
+        guard let kind = ReplicaVersion.Kind(present.kind) else { return true }
+        let own = ReplicaVersion(hash: key.hash, timestamp: Timestamp(rawValue: present.timestamp), kind: kind)
+        return VersionDifference.isBetter(version, than: own)
+    }.recover { _ in true }
 }

@@ -8,7 +8,7 @@ extension ObjectServer {
     func read(_ read: ReadObject, call: ServerCall) {
         guard let log = device(read.address.device, call: call) else { return }
         let key = ObjectKey(policy: read.address.policy, hash: read.address.hash)
-        if let refusal = log.refusal(of: read.stamp) { return call.reply(refusal) }
+        if let refusal = log.fences.refusal(of: read.stamp) { return call.reply(refusal) }
         if !read.isOwn {
             switch log.standing(of: key) {
             case .full: break

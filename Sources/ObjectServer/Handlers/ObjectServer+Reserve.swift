@@ -7,7 +7,7 @@ import Synchronization
 extension ObjectServer {
     func reserve(_ reserve: ReserveObject, call: ServerCall) {
         guard let log = device(reserve.address.device, call: call) else { return }
-        if let refusal = log.refusal(of: reserve.stamp) { return call.reply(refusal) }
+        if let refusal = log.fences.refusal(of: reserve.stamp) { return call.reply(refusal) }
         ReserveCall(server: self, log: log, reserve: reserve, call: call).run()
     }
 }

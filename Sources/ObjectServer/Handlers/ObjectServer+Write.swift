@@ -191,7 +191,7 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
 
     private func submitLater(_ write: Write) {
         // The reservation's holder may be waiting for the snapshot, and that for this write.
-        if let refusal = log.refusal(of: stamp) { return reply(refusal) }
+        if let refusal = log.fences.refusal(of: stamp) { return reply(refusal) }
         guard !reservationWait.tryLater(on: call.eventLoop, { [self] in submit(write) }) else { return }
         reply(.failed(StorageFailure(.busy, "the object is reserved for a conditional write")))
     }

@@ -42,7 +42,7 @@ package final class FencedRecords: @unchecked Sendable {
         }
     }
 
-    /// See `Records.adoptFailedWrite`.
+    /// See `FailedWrite.adopt`.
     ///
     /// - Parameter head: any version's, for its name.
     @discardableResult
@@ -51,7 +51,7 @@ package final class FencedRecords: @unchecked Sendable {
         run(on: head, policy: address.policy) { [self] target in
             guard adopting.count < Self.maxAdoptions, adopting.insert(address).inserted else { return }
             defer { adopting.remove(address) }
-            try await loop.records.adoptFailedWrite(target, from: address, fence: fence)
+            try await FailedWrite(loop: loop, record: target, address: address).adopt(reaching: fence)
         }
     }
 

@@ -4,28 +4,37 @@ package import Ring
 import StorageWire
 
 extension Replicas {
-    /// Writers wait while a device that does not respond is awaited.
-    private static let fenceTimeout = TimeAmount.milliseconds(1500)
-    private static let fencePatience = TimeAmount.seconds(2)
-    private static let fencePause = TimeAmount.milliseconds(100)
-
     /// Closes a container's epochs below `epoch`. On return, their writes have ended or can reach no majority.
     ///
     /// - Returns: the highest fence that a device has, which is above `epoch` if the container's head is behind.
     @discardableResult
     package func fence(container: PathHash, at epoch: UInt64) async throws(OperationError) -> UInt64 {
+        try await FenceRaise(loop: loop).run(container, epoch)
+    }
+}
+
+/// Asks all devices for a fence, until enough of them have it.
+private struct FenceRaise {
+    let loop: ReplicaLoop
+
+    /// Writers wait while a device that does not respond is awaited.
+    private static let timeout = TimeAmount.milliseconds(1500)
+    private static let patience = TimeAmount.seconds(2)
+    private static let pause = TimeAmount.milliseconds(100)
+
+    func run(_ container: PathHash, _ epoch: UInt64) async throws(OperationError) -> UInt64 {
         guard loop.cluster.formats >= .release1Point1 else {
             throw OperationError(StorageFailure(.refused, "the upgrade is not finished"))
         }
-        var retries = RetryWindow(Self.fencePatience, from: loop.eventLoop.now)
+        var retries = RetryWindow(Self.patience, from: loop.eventLoop.now)
         while true {
             let cluster = loop.cluster
             let devices = Set(cluster.objects.values.flatMap(\.devices).compactMap { $0?.id }).sorted()
                 .map { UInt16(truncatingIfNeeded: $0) }
             let step = FenceRequest.Step.raise(
                 ContainerEpoch(container: container, epoch: epoch), ringsVersion: cluster.version)
-            let replies = await ask(
-                devices.map { (.replication(.fence(FenceRequest(device: $0, step))), $0) }, timeout: Self.fenceTimeout)
+            let replies = await loop.replicas.ask(
+                devices.map { (.replication(.fence(FenceRequest(device: $0, step))), $0) }, timeout: Self.timeout)
             var (highest, failure, voters) = (epoch, StorageFailure?.none, Set<Int>())
             for (device, reply) in zip(devices, replies) {
                 if case .replication(.fences(let fences, let isInSync)) = reply, let fence = fences.first {
@@ -38,7 +47,7 @@ extension Replicas {
             }
             guard let failure, !cluster.hasMajorityEverywhere(voters) else { return highest }
             guard retries.allowsAnother(at: loop.eventLoop.now) else { throw OperationError(failure) }
-            await loop.sleep(Self.fencePause)
+            await loop.sleep(Self.pause)
         }
     }
 }

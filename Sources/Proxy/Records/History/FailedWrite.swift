@@ -1,21 +1,24 @@
 import NIOCore
 import StorageWire
 
-extension Records {
-    /// Makes the failed write that one device has a write of the present epoch, and brings it to the other replicas.
-    /// What the majority has is kept first, so earlier snapshots go on showing that.
-    func adoptFailedWrite(_ record: ObjectTarget, from address: ObjectAddress, fence: UInt64)
-        async throws(OperationError)
-    {
+/// A write that only one device has, in a bucket that may have taken a snapshot without it.
+struct FailedWrite {
+    let loop: ProxyLoop
+    let record: ObjectTarget
+    let address: ObjectAddress
+
+    /// Makes it a write of the present epoch, and brings it to the other replicas. What the majority has is kept first,
+    /// so earlier snapshots go on showing that.
+    func adopt(reaching fence: UInt64) async throws(OperationError) {
         let read = ReadObject(address: address, wanted: .head, isOwn: true)
         switch try await loop.replicas.reply(to: .readObject(read), from: address.device) {
         case .tombstone(let time):
-            try await delete(try await loop.histories.target(record, reaching: fence), at: time.next)
+            try await loop.records.delete(try await loop.histories.target(record, reaching: fence), at: time.next)
         case .object(let failed):
             guard let head = try? ObjectHead(decoding: failed.head), head.label.epoch < fence,
                 let index = record.primaries.firstIndex(of: address.device)
             else { return }
-            let target = try await keepFirst(record, reaching: fence).routed(by: loop)
+            let target = try await loop.records.keepFirst(record, reaching: fence).routed(by: loop)
             let update = UpdateObject(
                 address: address, timestamp: failed.timestamp.next, base: failed.dataTimestamp, row: target.row(index),
                 head: target.labeled(head).encoded(), stamp: target.stamp)
