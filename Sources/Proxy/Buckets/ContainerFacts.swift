@@ -192,11 +192,12 @@ extension TableHead {
     }
 
     /// Whether it is the same container, and clients have set the same for it. What workers note there doesn't count.
-    func hasSettings(of other: TableHead) -> Bool {
+    func hasSettings(of other: TableHead, ignoring ignored: [UInt8]? = nil) -> Bool {
         func settings(_ head: TableHead) -> Set<[[UInt8]]> {
             let given = head.metadata.filter {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
-                    && $0.name != BucketClosure.item && !Self.historyItems.contains($0.name)
+                    && ![BucketClosure.item, SnapshotSpace.item, FillProgress.item, ignored].contains($0.name)
+                    && !Self.historyItems.contains($0.name)
             }
             return Set(given.map { [$0.name, $0.value] })
         }

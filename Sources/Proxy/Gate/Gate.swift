@@ -268,7 +268,8 @@ package struct Gate {
             throw OperationError(failure)
         }
         if let known = request.bucket?.head,
-            try await lookup.container(known.container, in: known.account)?.head.hasSettings(of: known) != true
+            try await lookup.container(known.container, in: known.account)?.head.hasSettings(
+                of: known, ignoring: SnapshotCatalog.item) != true
         {
             throw OperationError(StorageFailure(.busy, "the container has changed during the request"))
         }
@@ -282,20 +283,7 @@ package struct Gate {
 
     /// Asks `AccessDecision`, and looks up what it needs. Throws only if a lookup fails.
     func decision(on access: AccessRequest, _ facts: inout AccessFacts) async throws -> Result<Grant, OperationError> {
-        if facts.bucket == nil, access.bucket.flatMap(SnapshotName.split) != nil {
-            try await lookUp(.bucket, for: access, &facts)
-        }
-        if let view = facts.bucket ?? nil, view.isSnapshot {
-            return try await decision(on: access, inSnapshot: view, &facts)
-        }
-        return try await decisionByName(on: access, &facts)
-    }
-
-    /// The same for a bucket under its own name.
-    @inline(__always)
-    func decisionByName(on access: AccessRequest, _ facts: inout AccessFacts) async throws
-        -> Result<Grant, OperationError>
-    {
+        if SnapshotAccess.mayApply(access, facts) { return try await SnapshotAccess(request).decide(access, &facts) }
         while true {
             do throws(AccessFacts.Missing) {
                 let decision = try AccessDecision.decide(access, self, &facts)

@@ -20,6 +20,8 @@ struct AccessRequest {
     var accompaniesPolicy = false
     /// Whether the denials for the Swift API are left to `AccessDecision.denial`, with a head that is read anyway.
     var defersDenials = false
+    /// Whether `SnapshotAccess` has put the live bucket in place of a snapshot.
+    var isResolved = false
 
     /// The action's name in policies, without `s3:`.
     var name: String? { (version == nil ? action.name : action.versionName ?? action.name)?.description }

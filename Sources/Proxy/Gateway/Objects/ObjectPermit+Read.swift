@@ -77,7 +77,7 @@ extension ObjectPermit {
 
     /// For the segments or the target of an object that this permit has opened.
     func locator(forLinksOf holder: OpenRecord) -> ObjectLocator {
-        let locator = request.gate.locator(opensExpired: opensExpired)
+        let locator = ObjectLocator(for: request, opensExpired: opensExpired)
         guard bucket.history != nil else { return locator }
         let written = holder.reply.dataTimestamp
         return ObjectLocator(opensExpired: opensExpired) { [bucket] name async throws(OperationError) in
@@ -86,22 +86,24 @@ extension ObjectPermit {
     }
 }
 
-extension Gate {
+extension ObjectLocator {
     /// Locates the segments of large objects and the targets of symlinks, each with a permit of its own.
-    func locator(opensExpired: Bool) -> ObjectLocator {
-        ObjectLocator(opensExpired: opensExpired) { name async throws(OperationError) in
-            do { return try await permit(.getLinkedObject, on: name).plan } catch {
+    fileprivate init(for request: ProxyRequest, opensExpired: Bool) {
+        self.init(opensExpired: opensExpired) { name async throws(OperationError) in
+            do { return try await request.gate.permit(.getLinkedObject, on: name).plan } catch {
                 throw request.operationError(error)
             }
         }
     }
+}
 
+extension Gate {
     /// Reads the head of an object that a new manifest or symlink refers to. Throws only if the client is gone.
     package func findLinkedObject(_ name: ObjectName, _ walk: inout LinkWalk) async throws
         -> Result<(head: ObjectHead, timestamp: Timestamp), OperationError>
     {
         try request.checkConnected()
-        let locator = locator(opensExpired: request.opensExpired)
+        let locator = ObjectLocator(for: request, opensExpired: request.opensExpired)
         var read = LinkedRead(request.loop, locator, wantsBody: false, walk: walk, client: request)
         let result = await Result(awaiting: { () async throws(OperationError) in try await read.open(name) })
         try request.checkConnected()

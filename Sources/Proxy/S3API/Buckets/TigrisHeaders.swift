@@ -69,7 +69,8 @@ enum TigrisHeaders {
     /// The bucket at the snapshot that the request's header names, or else as it is.
     static func view(of bucket: ContainerFacts, for request: ProxyRequest) async throws -> ContainerFacts {
         guard let name = try value(of: version, in: request) else { return bucket }
-        guard let view = try await request.gate.snapshot(String(decoding: name, as: UTF8.self), of: bucket) else {
+        guard let view = try await SnapshotAccess(request).view(String(decoding: name, as: UTF8.self), of: bucket)
+        else {
             throw S3Error(.noSuchSnapshot)
         }
         return view
@@ -85,7 +86,7 @@ enum TigrisHeaders {
             guard snapshot == nil else { throw S3Error(.invalidArgument, "\(forkSnapshot) needs \(forkSource).") }
             return nil
         }
-        guard let parent = try await request.gate.bucketOrSnapshot(named: name) else {
+        guard let parent = try await SnapshotAccess(request).bucket(named: name) else {
             throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", name)])
         }
         guard parent.head.account == fork.account else {

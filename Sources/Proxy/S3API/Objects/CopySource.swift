@@ -62,7 +62,7 @@ extension CopySource {
 
     /// Finds the source if the requester may read it, behind its pointer and its symlinks.
     func find(_ request: ProxyRequest, _ options: ReadOptions) async throws -> FoundObject {
-        guard let facts = try await request.gate.bucketOrSnapshot(named: bucket) else {
+        guard let facts = try await SnapshotAccess(request).bucket(named: bucket) else {
             throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", bucket)])
         }
         let found = facts.head

@@ -84,7 +84,7 @@ final class S3Call: APICall {
         case .refuse(let error):
             // A web page can read the error, and so renew an expired URL, only with the bucket's CORS headers.
             if request.head.contains(.origin), let name = address.bucket {
-                bucketForCORS = try? await request.gate.bucketOrSnapshot(named: name)
+                bucketForCORS = try? await SnapshotAccess(request).bucket(named: name)
             }
             throw error
         }

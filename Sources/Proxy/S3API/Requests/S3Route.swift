@@ -141,7 +141,7 @@ final class S3Route: Sendable {
     private func enterBucket(_ request: ProxyRequest, _ call: S3Call) async throws -> ContainerFacts {
         let name = call.address.bucket ?? []
         var found = request.gate.cachedBucket(named: name)
-        if found == nil { found = try await request.gate.bucketOrSnapshot(named: name) }
+        if found == nil { found = try await SnapshotAccess(request).bucket(named: name) }
         guard var bucket = found else { throw OperationError(.notFound) }
         if call.headerGroups.namesSnapshot { bucket = try await TigrisHeaders.view(of: bucket, for: request) }
         call.bucketForCORS = bucket

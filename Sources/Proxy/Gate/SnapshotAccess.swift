@@ -3,39 +3,57 @@ import HTTPServer
 import StorageWire
 
 /// Access to the read-only buckets that show snapshots. The live bucket's rules apply.
-extension Gate {
-    /// Like `bucket(named:)`, also for `BUCKET--at-NAME`.
-    package func bucketOrSnapshot(named name: [UInt8]) async throws -> ContainerFacts? {
-        guard let (stem, _) = SnapshotName.split(name) else { return try await bucket(named: name) }
-        if let home = requester.home, let own = try await lookup.containerOrSnapshot(name, in: home) { return own }
-        if let real = try await bucket(named: name) { return real }
+package struct SnapshotAccess {
+    private let request: ProxyRequest
+    private var gate: Gate { request.gate }
+
+    package init(_ request: ProxyRequest) {
+        self.request = request
+    }
+
+    /// Like `Gate.bucket(named:)`, also for `BUCKET--at-NAME`.
+    package func bucket(named name: [UInt8]) async throws -> ContainerFacts? {
+        guard let (stem, _) = SnapshotName.split(name) else { return try await gate.bucket(named: name) }
+        if let home = request.requester.home, let own = try await gate.lookup.containerOrSnapshot(name, in: home) {
+            return own
+        }
+        if let real = try await gate.bucket(named: name) { return real }
         guard S3BucketName.isValid(stem), let account = try await BucketIndex(request).owner(ofStem: stem) else {
             return nil
         }
-        return try await lookup.containerOrSnapshot(name, in: account)
+        return try await gate.lookup.containerOrSnapshot(name, in: account)
     }
 
     /// A bucket at the snapshot with this name or version.
-    package func snapshot(_ name: String, of bucket: ContainerFacts) async throws -> ContainerFacts? {
-        try await lookup.view(name, of: bucket.head.container, in: bucket.head.account)
+    package func view(_ name: String, of bucket: ContainerFacts) async throws -> ContainerFacts? {
+        try await gate.lookup.view(name, of: bucket.head.container, in: bucket.head.account)
+    }
+
+    static func mayApply(_ access: AccessRequest, _ facts: AccessFacts) -> Bool {
+        guard !access.isResolved else { return false }
+        guard let bucket = facts.bucket else { return access.bucket.flatMap(SnapshotName.split) != nil }
+        return bucket?.isSnapshot ?? false
     }
 
     /// The action has to be allowed in the live bucket, and so has reading its old versions.
-    func decision(on given: AccessRequest, inSnapshot view: ContainerFacts, _ facts: inout AccessFacts) async throws
-        -> Result<Grant, OperationError>
+    func decide(_ given: AccessRequest, _ facts: inout AccessFacts) async throws
+        -> Result<Gate.Grant, OperationError>
     {
+        if facts.bucket == nil { try await gate.lookUp(.bucket, for: given, &facts) }
+        let bucket = facts.bucket ?? nil
         var access = given
-        access.bucket = view.head.container
-        let decision = try await decisionByName(on: access, &facts)
-        guard case .success = decision, access.action.rule != .acl(.options),
+        access.bucket = bucket?.head.container ?? given.bucket
+        access.isResolved = true
+        let decision = try await gate.decision(on: access, &facts)
+        guard let bucket, bucket.isSnapshot, case .success = decision, access.action.rule != .acl(.options),
             access.key != nil || access.action.showsKeys
         else { return decision }
         access.action = access.key == nil ? .listSnapshot : .readSnapshot
         var others = facts
         others.verdict = nil
-        if case .failure(let refusal) = try await decisionByName(on: access, &others) { return .failure(refusal) }
+        if case .failure(let refusal) = try await gate.decision(on: access, &others) { return .failure(refusal) }
         // MinIO's public policies imply the right to old versions, whose ids nobody can guess.
-        guard requester.user != nil || requester.pass != nil || view.dialect == .amazon else {
+        guard request.requester.user != nil || request.requester.pass != nil || bucket.dialect == .amazon else {
             return .failure(OperationError(.unauthenticated))
         }
         return decision
