@@ -40,7 +40,7 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
 let proxyDependencies: [Target.Dependency] = [
     "JSON", "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
     "CISAL", "Zlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", "Tar", nioCore, nioPosix,
-    "Throttling", logging,
+    "Throttling", "Timetables", logging,
 ]
 
 /// One of the proxy's APIs. As a module of its own, it reaches stored data only through the gate's permits.
@@ -112,6 +112,7 @@ let package = Package(
         target("Faults", "Base/Faults", []),
         target("JSON", "Base/JSON", ["Encoding", "Faults"]),
         target("Dates", "Base/Dates", ["Encoding"]),
+        target("Timetables", "Base/Timetables", ["Encoding", "Faults", "JSON"]),
         target("Encoding", "Base/Encoding", []),
         target("Cryptography", "Base/Cryptography", ["Encoding", "CArgon2", "CCrypto", "CDigest"]),
         // Optimized in debug builds too: without that, a first start spends ten seconds on building its rings.
@@ -190,7 +191,7 @@ let package = Package(
         .target(
             name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy",
             exclude: ["S3API", "SwiftAPI", "IAM", "Router"] + omittedProxyLayers, swiftSettings: settings),
-        proxyAPI("S3API", ["JSON", "Ring"]),
+        proxyAPI("S3API", ["Faults", "JSON", "Ring", "Timetables"]),
         proxyAPI("SwiftAPI", ["JSON", "Ring", "Tar", "Zlib", "CBzip2", "Throttling"]),
         proxyAPI("IAM", ["JSON"]),
         target(
@@ -250,6 +251,7 @@ let package = Package(
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI", "Throttling",
                 "Addressing", "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
+                "Timetables",
             ]),
 
         target(
@@ -379,7 +381,7 @@ let package = Package(
         // Floors 5 and 6. These also import what their dependencies depend on.
         target("Node", "Node", ["AuditLog", "CCrashReport", "Identities", "ProxyRouter", nioHelpers]),
         target("CommandKit", "Commands/Kit", ["LocalNode", "Login", "Setup", "Throttling", arguments]),
-        target("CloudCommands", "Platform/Commands", ["CommandKit", "Launch"]),
+        target("CloudCommands", "Platform/Commands", ["CommandKit", "Launch", "ObjectCommands"]),
         target("ObjectCommands", "Commands/Objects", ["CommandKit", "Diagnostics", "ObjectClient"]),
         target("ClusterCommands", "Commands/Cluster", ["Alerts", "Bench", "CommandKit", "Identities", "NodeBackup"]),
         target("NodeCommands", "Commands/Node", ["ClusterCommands", "Node", "ObjectClient"]),

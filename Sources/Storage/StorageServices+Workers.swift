@@ -120,7 +120,9 @@ extension StorageServices {
     ) -> SnapshotWorker {
         let eventLoop = surroundings.group.next()
         let source = TableSource(following: containers, rings, surroundings) {
-            containers.containers(on: $0, from: $1, withItem: SnapshotWorker.item, limit: $2, eventLoop: eventLoop)
+            containers.containers(
+                on: $0, from: $1, withItem: SnapshotWorker.item, or: SnapshotSchedule.item, limit: $2,
+                eventLoop: eventLoop)
         }
         return SnapshotWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,

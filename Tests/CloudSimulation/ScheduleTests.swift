@@ -6,6 +6,7 @@ import ServiceAPI
 import TestRun
 import TestWorld
 import Testing
+import Timetables
 import VirtualDisk
 
 @testable import BlockStorage

@@ -31,6 +31,9 @@ package struct CloudAccessOptions: ParsableArguments {
         }
     }
 
+    /// What was given on the command line.
+    package var given: (data: String?, cloud: String?, login: String?) { (data, osCloud, login) }
+
     /// A variable that is set, and takes precedence over the saved login.
     package static var variableBeforeLogin: String? {
         ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_ENDPOINT_URL"].first {

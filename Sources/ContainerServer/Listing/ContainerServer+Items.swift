@@ -11,14 +11,15 @@ extension ContainerServer {
     /// - Parameter byShard: gives the shards that lead the ranges of all sharded containers in place of those containers.
     /// - Returns: the heads of `limit` containers at most, and from where the next page goes on, if there may be one.
     package func containers(
-        on device: UInt16, from first: PathHash, withItem name: [UInt8], byShard: Bool = false, limit: Int,
-        eventLoop: any EventLoop
+        on device: UInt16, from first: PathHash, withItem name: [UInt8], or other: [UInt8]? = nil,
+        byShard: Bool = false, limit: Int, eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
-        let containers = HeadSelection("item \(name), by shard: \(byShard)") { info, _ in
-            guard byShard && ShardState.isIn(info) || TableHead.may(info, have: name),
+        let names = [name] + (other.map { [$0] } ?? [])
+        let containers = HeadSelection("items \(names), by shard: \(byShard)") { info, _ in
+            guard byShard && ShardState.isIn(info) || names.contains(where: { TableHead.may(info, have: $0) }),
                 let head = try? TableHead(decoding: info), !(byShard && head.isSharded)
             else { return nil }
-            let hasItem = head.metadata.contains(where: { $0.name == name && !$0.value.isEmpty })
+            let hasItem = head.metadata.contains(where: { names.contains($0.name) && !$0.value.isEmpty })
             return hasItem || byShard && head.sharding?.leadsRange == true ? head : nil
         }
         return containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)

@@ -9,6 +9,6 @@ var objectCommands: [any ParsableCommand.Type] { endpointCommands + [BucketGroup
 struct BucketGroup: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bucket",
-        abstract: "List, create, delete, configure, rewind, import, transfer and repair buckets.",
+        abstract: "List, create, delete, configure, snapshot, fork, rewind, import, transfer and repair buckets.",
         subcommands: bucketCommands + nodeBucketCommands)
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import Launch
+import ObjectClient
 import PlatformKit
 import ServiceAPI
 
@@ -15,29 +16,40 @@ struct ScheduleCommand: ParsableCommand {
 
         static let configuration = CommandConfiguration(
             commandName: "create",
-            abstract: "Create a schedule for servers, for volumes or for databases.",
+            abstract: "Create a schedule for servers, for volumes, for databases or for a bucket.",
             discussion: """
-                Example:
+                Examples:
                   ringfort schedule create nightly --backup --all-servers --at 02:30 --time-zone Europe/Dublin \\
                       --keep-daily 7 --keep-weekly 4
+                  ringfort schedule create hourly --snapshot --bucket photos --at '*:00' --keep-last 24
                 """)
 
         @Argument(help: "The schedule's name.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
         @Flag(help: "What to take.") var kind: Kind
         @OptionGroup var options: ScheduleOptions
         @Flag(help: "With --all-servers: those of every project. For administrators.") var allProjects = false
 
         func run() throws {
+            guard !options.at.isEmpty else { throw ValidationError("Give the times with --at.") }
+            var request = CreateScheduleRequest()
+            if place.bucket == nil {
+                request = try cloudRequest()
+            } else if kind == .backup || allProjects {
+                throw ValidationError("A bucket's schedule takes only --snapshot, and only of that bucket.")
+            }
+            try place.run({ try $0.add(request) }, orBucket: { try $0.add(name, options.bucketSettings()) })
+        }
+
+        private func cloudRequest() throws -> CreateScheduleRequest {
             var request = CreateScheduleRequest()
             guard let resource = try options.apply(to: &request) else { throw ScheduleOptions.unclearSubjects }
-            guard !options.at.isEmpty else { throw ValidationError("Give the times with --at.") }
             request.name = name
             request.kind = kind == .backup ? .backup : .snapshot
             request.resource = resource
             request.keep = options.retention(over: RetentionCounts())
             if allProjects { request.allProjects = true }
-            try cloud.run { try ScheduleClient($0).add(request) }
+            return request
         }
     }
 
@@ -53,24 +65,31 @@ struct ScheduleCommand: ParsableCommand {
                 """)
 
         @Argument(help: "The schedule's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
         @OptionGroup var options: ScheduleOptions
         @Option(help: ArgumentHelp("A new name.", valueName: "name")) var rename: String?
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { session in
-                try ScheduleClient(session).edit(name) { request, old in
+            try place.run { client in
+                try client.edit(name) { request, old in
                     if let resource = try options.apply(to: &request), resource != old.resource {
                         throw ValidationError("This schedule is for \(old.resource)s. Create another for \(resource)s.")
                     }
-                    if options.keepsFewer(than: old.keep) {
-                        try confirmation.ask("Let \(name) delete the snapshots or backups that exceed the new counts?")
-                    }
+                    try confirm(replacing: old.keep)
                     request.keep = options.retention(over: old.keep)
                     if let rename { request.name = rename }
                 }
+            } orBucket: { schedules in
+                let settings = try options.bucketSettings().merging(["rename": rename]) { $1 }
+                if let old = try schedules.counts(of: name) { try confirm(replacing: old) }
+                return try schedules.edit(name, settings)
             }
+        }
+
+        private func confirm(replacing old: RetentionCounts) throws {
+            guard options.keepsFewer(than: old) else { return }
+            try confirmation.ask("Let \(name) delete the snapshots or backups that exceed the new counts?")
         }
     }
 
@@ -80,10 +99,14 @@ struct ScheduleCommand: ParsableCommand {
             abstract: "Start no further runs of a schedule.", discussion: "Example: ringfort schedule pause nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
 
         func run() throws {
-            try cloud.run { try ScheduleClient($0).edit(name) { request, _ in request.paused = true } }
+            try place.run { client in
+                try client.edit(name) { request, _ in request.paused = true }
+            } orBucket: {
+                try $0.edit(name, ["paused": "true"])
+            }
         }
     }
 
@@ -94,23 +117,36 @@ struct ScheduleCommand: ParsableCommand {
             discussion: "Example: ringfort schedule resume nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
 
         func run() throws {
-            try cloud.run { try ScheduleClient($0).edit(name) { request, _ in request.paused = false } }
+            try place.run { client in
+                try client.edit(name) { request, _ in request.paused = false }
+            } orBucket: {
+                try $0.edit(name, ["paused": "false"])
+            }
         }
     }
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List the project's schedules, and their failed runs.",
+            abstract:
+                "List the schedules of the project's servers, volumes and databases, or of buckets, and their failed runs.",
             discussion: "Example: ringfort schedule list --json")
 
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
+        @Flag(help: "List the schedules of all buckets.") var allBuckets = false
 
         func run() throws {
-            try cloud.run { try ScheduleClient($0).list() }
+            guard allBuckets else {
+                return try place.run({ try $0.list() }, orBucket: { try BucketSchedules.list([$0]) })
+            }
+            guard place.bucket == nil else { throw ValidationError("Give either --bucket or --all-buckets.") }
+            try place.inStore { client in
+                try BucketSchedules.list(
+                    client.buckets().map { BucketSchedules(try SnapshotClient($0.location, client)) })
+            }
         }
     }
 
@@ -120,10 +156,10 @@ struct ScheduleCommand: ParsableCommand {
             abstract: "Run a schedule now, and wait for it.", discussion: "Example: ringfort schedule run nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
 
         func run() throws {
-            try cloud.run { try ScheduleClient($0).run(name) }
+            try place.run({ try $0.run(name) }, orBucket: { try $0.run(name) })
         }
     }
 
@@ -134,10 +170,10 @@ struct ScheduleCommand: ParsableCommand {
             discussion: "Example: ringfort schedule delete nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var place: SchedulePlace
 
         func run() throws {
-            try cloud.run { try ScheduleClient($0).remove(name) }
+            try place.run({ try $0.remove(name) }, orBucket: { try $0.remove(name) })
         }
     }
 }

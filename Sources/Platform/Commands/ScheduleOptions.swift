@@ -23,13 +23,16 @@ struct ScheduleOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Keep one for each of so many days.", valueName: "count")) var keepDaily: Int?
     @Option(help: ArgumentHelp("Keep one for each of so many weeks.", valueName: "count")) var keepWeekly: Int?
     @Option(help: ArgumentHelp("Keep one for each of so many months.", valueName: "count")) var keepMonthly: Int?
+    @Option(help: ArgumentHelp("For a bucket: let nobody delete a snapshot for so many days.", valueName: "days"))
+    var lockDays: Int?
 
     static let unclearSubjects = ValidationError(
         "Give servers (--all-servers, --server, --tag), or volumes (--all-volumes, --volume, --volume-property), "
-            + "or databases (--all-databases, --database).")
+            + "or databases (--all-databases, --database), or a --bucket.")
 
     /// Assigns what was given, but for the retention. Returns the kind of subjects, if any were given.
     func apply(to request: inout CreateScheduleRequest) throws -> ScheduledResource? {
+        guard lockDays == nil else { throw ValidationError("--lock-days needs --bucket.") }
         func words(_ lists: [String]) -> [String] {
             lists.flatMap { list in list.split { $0 == "," || $0 == " " } }.map { $0.lowercased() }
         }
@@ -49,6 +52,19 @@ struct ScheduleOptions: ParsableArguments {
         request.names = choice.names
         request.tag = choice.tag
         return choice.resource
+    }
+
+    /// What was given, as the parameters of a bucket's schedule.
+    func bucketSettings() throws -> [String: String?] {
+        guard !allServers, !allVolumes, !allDatabases, (server + volume + database).isEmpty,
+            tag ?? volumeProperty ?? target == nil
+        else { throw ValidationError("A bucket's schedule takes no servers, volumes, databases or target.") }
+        let lists = ["times": at, "days": on].mapValues { $0.isEmpty ? nil : $0.joined(separator: ",") }
+        let counts = [
+            "keep-last": keepLast, "keep-daily": keepDaily, "keep-weekly": keepWeekly, "keep-monthly": keepMonthly,
+            "lock-days": lockDays,
+        ]
+        return counts.mapValues { $0.map(String.init) }.merging(lists) { $1 }.merging(["time-zone": timeZone]) { $1 }
     }
 
     func keepsFewer(than old: RetentionCounts) -> Bool {

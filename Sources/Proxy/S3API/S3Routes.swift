@@ -70,6 +70,10 @@ extension S3Route {
         S3Route(.delete, "snapshots", .bucket(.deleteSnapshot, S3Snapshots.delete)),
         S3Route(.get, "snapshot-diff", .bucket(.listVersions, S3Snapshots.diff)),
         S3Route(.post, "snapshot-restore", .bucket(.restoreSnapshot, S3Snapshots.restore)),
+        S3Route(.get, "snapshot-schedules", .bucket(.listSnapshots, S3Snapshots.listSchedules)),
+        S3Route(.put, "snapshot-schedules", .bucket(.deleteSnapshot, S3Snapshots.createSchedule)),
+        S3Route(.post, "snapshot-schedules", .bucket(.deleteSnapshot, S3Snapshots.changeSchedule)),
+        S3Route(.delete, "snapshot-schedules", .bucket(.deleteSnapshot, S3Snapshots.deleteSchedule)),
     ]
 
     static let objectRoutes: [S3Route] = [

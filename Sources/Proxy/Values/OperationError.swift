@@ -116,3 +116,11 @@ extension StorageFailure {
     static let contended = StorageFailure(.busy, "other writes kept changing the object")
     static let keyUnavailable = StorageFailure(.busy, "the encryption key is unavailable")
 }
+
+extension OperationError {
+    /// What a worker reports to operators.
+    var summary: String {
+        if cause == nil, let text { return String(decoding: text, as: UTF8.self) }
+        return "\(asFailure.reason) \(asFailure.detail)"
+    }
+}

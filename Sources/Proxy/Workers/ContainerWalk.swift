@@ -190,7 +190,8 @@ final class ContainerWalk: @unchecked Sendable {
         let now = max(loop.timestamps.trustedSeconds, Timestamp(ticks: loop.timestamps.wallTicks()).seconds)
         do {
             if let feed = source.feed,
-                let wanted = schedules[device, default: WalkSchedule()].beginPass(changes: feed.changes(device), now: now)
+                let wanted = schedules[device, default: WalkSchedule()].beginPass(
+                    changes: feed.changes(device), now: now)
             {
                 sought.tables.formUnion(wanted)
                 return try await visitSome(wanted[...], on: device, feed, visit)
@@ -339,17 +340,12 @@ final class ContainerWalk: @unchecked Sendable {
     /// container must not rest.
     func note(lasting problem: String) { self.problem = problem }
 
+    /// The same for one that any user can cause, and that must not hide another.
+    func note(minor problem: String) { self.problem = self.problem ?? problem }
+
     private func reportProblem() {
         if let problem { control.note(error: problem) } else if hadProblem { control.noteRecovery() }
         hadProblem = problem.take() != nil
-    }
-}
-
-extension OperationError {
-    /// What a worker reports to operators.
-    var summary: String {
-        if cause == nil, let text { return String(decoding: text, as: UTF8.self) }
-        return "\(asFailure.reason) \(asFailure.detail)"
     }
 }
 

@@ -168,7 +168,7 @@ class ObjectTests(DashboardTestCase):
             call(CLOUD.port, "PUT", f"/v1/AUTH_{api.project}/{self.name}/{name}", b"", {"X-Auth-Token": api.token})
         form = user.get("objects", action="delete", id=[f"{self.name}/{name}" for name in ("a", "many/", "z")])
         first = user.send("POST", form.form["action"], f"csrf={user.csrf}", script)
-        self.assertEqual((first.status, json.loads(first.body)["deleted"]), (202, 200))
+        self.assertEqual((first.status, json.loads(first.body)["changed"]), (202, 200))
         self.assertEqual(user.send("POST", json.loads(first.body)["next"], f"csrf={user.csrf}", script).status, 204)
         page = user.get(bucket.url)
         self.assertEqual([row["data-key"] for row in page.all("tr")], [None, f"{self.name}/kept"])

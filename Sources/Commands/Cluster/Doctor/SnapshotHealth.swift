@@ -37,6 +37,14 @@ enum SnapshotHealth {
                     + "A migration gives up unreadable objects with `ringfort migrate SOURCE --accept-loss`."
             ).about([String(text.prefix { $0 != ":" })])
         }
-        return lost + orphans + full + stuck
+        // As for servers, it is a note: any user can cause it.
+        let failed = subjects(SnapshotWorker.scheduleProblem).map { text -> Finding in
+            .note(
+                "bucket-schedule-failed", "The last run of a bucket's schedule has failed: \(text)",
+                fix:
+                    "Older snapshots are kept. Remove the cause, then run `ringfort schedule run NAME --bucket BUCKET`."
+            ).about([String(text.prefix { $0 != ":" })])
+        }
+        return lost + orphans + full + stuck + failed
     }
 }

@@ -27,6 +27,22 @@ package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
         guard seconds <= Self.now.seconds + Self.maxClockSkew else { throw CommandError("this time is in the future") }
     }
 
+    /// Parses a future time: `2030-01-31T14:05:00Z`, a day in UTC, or a duration such as `30d`.
+    package init(future text: String) throws {
+        // A bare number could be meant as days or as a year.
+        let duration = text.last?.isLetter == true ? Quantities.wholeSeconds(text) : nil
+        guard let time = duration.map({ Self.now.seconds + $0 }) ?? S3Date.seconds(Array(text.utf8)) else {
+            throw CommandError("expected a date such as 2030-01-31, a time with its zone, or a duration such as 30d")
+        }
+        guard time > Self.now.seconds else { throw CommandError("this time is not in the future") }
+        seconds = time
+    }
+
+    /// A time of a response, without its fraction of a second.
+    package static func shortened(_ text: String) -> String {
+        S3Date.seconds(Array(text.utf8)).map { ObjectTime(seconds: $0).description } ?? text
+    }
+
     /// Rounds a listing's time up, so that a version never counts as older than it is.
     init?(listed text: [UInt8]) {
         guard let whole = S3Date.seconds(text) else { return nil }

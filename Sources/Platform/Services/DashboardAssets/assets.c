@@ -121,6 +121,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/bucket-rules.json", (const unsigned char[]){
 #embed "panels/bucket-rules.json" suffix(,)
     0}},
+    {"panels/bucket-snapshots.json", (const unsigned char[]){
+#embed "panels/bucket-snapshots.json" suffix(,)
+    0}},
     {"panels/permissions.json", (const unsigned char[]){
 #embed "panels/permissions.json" suffix(,)
     0}},

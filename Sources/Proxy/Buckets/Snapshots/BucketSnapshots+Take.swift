@@ -112,11 +112,14 @@ extension BucketSnapshots {
         throw OperationError(.conflict, "Snapshots and forks need `ringfort upgrade finish`.")
     }
 
+    func requireStrongConsistency(_ head: TableHead) throws(OperationError) {
+        guard loop.cluster.isEventual(head.policy) else { return }
+        throw OperationError(.conflict, "A bucket with eventual consistency can't have snapshots or forks.")
+    }
+
     func requireSupport(_ head: TableHead, _ origin: Snapshot.Origin) async throws(OperationError) {
         try requireUpgrade()
-        guard !loop.cluster.isEventual(head.policy) else {
-            throw OperationError(.conflict, "A bucket with eventual consistency can't have snapshots or forks.")
-        }
+        try requireStrongConsistency(head)
         guard TransferMark(of: head) == nil else { throw TransferMark.refusal }
         guard origin != .restore, !head.snapshots.snapshots.isEmpty else { return }
         let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: head.account))

@@ -28,17 +28,33 @@ extension BucketPermit {
     }
 
     /// See `BucketSnapshots.take`.
-    package func takeSnapshot(name: String?, schedule: String?, lockedUntil: Int64?, renames: Bool) async throws
-        -> Snapshot
+    package func takeSnapshot(name: String?, lockedUntil: Int64?, renames: Bool) async throws -> Snapshot {
+        if lockedUntil != nil { try await require([.lockSnapshot]) }
+        return try await take { try await $0.take(name: name, lockedUntil: lockedUntil, renames: renames) }
+    }
+
+    /// For `deleteSnapshot`, since the new snapshot pushes old ones out.
+    package func run(_ schedule: SnapshotSchedule) async throws -> Snapshot {
+        try await take { try await $0.run(schedule) }
+    }
+
+    /// For `deleteSnapshot` too. See `BucketSnapshots.changeSchedules`.
+    package func changeSchedules(naming name: String, locks: Bool, _ change: (inout [SnapshotSchedule]) throws -> Void)
+        async throws
     {
-        // A schedule's new snapshots push its old ones out.
-        try await require((lockedUntil == nil ? [] : [.lockSnapshot]) + (schedule == nil ? [] : [.deleteSnapshot]))
+        request.auditedChanges = "schedule=" + SnapshotName.closest(to: name.utf8)
+        if locks { try await require([.lockSnapshot]) }
+        try await snapshots.changeSchedules(change)
+    }
+
+    /// The present time, as schedules see it.
+    package var scheduleTime: Timestamp { loop.timestamps.next() }
+
+    private func take(_ operation: (BucketSnapshots) async throws -> Snapshot) async throws -> Snapshot {
         let turn = try await takeTurn()
         defer { withExtendedLifetime(turn) {} }
         defer { request.gateway.facts.remove(table.hash) }
-        let origin = schedule.map { Snapshot.Origin.schedule($0) } ?? .user
-        let snapshots = try await countedSnapshots()
-        return noted(try await snapshots.take(name: name, origin: origin, lockedUntil: lockedUntil, renames: renames))
+        return noted(try await operation(countedSnapshots()))
     }
 
     package func lockSnapshot(_ name: String, until: Int64) async throws -> Snapshot {

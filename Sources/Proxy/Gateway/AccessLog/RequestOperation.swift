@@ -87,6 +87,10 @@ package struct RequestOperation: Hashable {
         case (.delete, "snapshots"): "DeleteBucketSnapshot"
         case (.get, "snapshot-diff"): "DiffBucketSnapshot"
         case (.post, "snapshot-restore"): "RestoreBucketSnapshot"
+        case (.get, "snapshot-schedules"): "ListSnapshotSchedules"
+        case (.put, "snapshot-schedules"): "CreateSnapshotSchedule"
+        case (.post, "snapshot-schedules"): "UpdateSnapshotSchedule"
+        case (.delete, "snapshot-schedules"): "DeleteSnapshotSchedule"
         default: operation(on: Self.bucketSubresources)
         }
     }

@@ -91,14 +91,14 @@ extension S3Snapshots {
 
     /// A misspelled lock would be ignored, and a misspelled prefix would restore the whole bucket.
     static func refuseUnknown(_ parameters: QueryParameters, known: [StaticString]) throws(S3Error) {
-        let known = known + ["continuation-token", "x-id"]
-        for name in parameters.names
+        let known = known + ["continuation-token", "x-id", "AWSAccessKeyId", "Signature", "Expires"]
+        for (name, _) in parameters.all(from: "")
         where !name.isEmpty && !name.hasPrefixIgnoringCase("x-amz-") && !known.contains(where: { name.equals($0) }) {
             throw S3Error(.invalidArgument, "Unknown parameter.", details: [S3Error.Detail("ArgumentName", name)])
         }
     }
 
-    private static func flag(_ name: StaticString, in parameters: QueryParameters) throws(S3Error) -> Bool {
+    static func flag(_ name: StaticString, in parameters: QueryParameters) throws(S3Error) -> Bool {
         guard let value = parameters.value(of: name), !value.equals("false") else { return false }
         guard value.equals("true") else { throw S3Error(.invalidArgument, "\(name) is true or false.") }
         return true

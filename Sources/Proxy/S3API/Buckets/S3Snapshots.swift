@@ -13,8 +13,11 @@ enum S3Snapshots {
         let (catalog, space) = (head.snapshots, SnapshotSpace(of: head))
         guard !catalog.isUnreadable else { throw StorageFailure(.corrupt, "the list of snapshots can't be read") }
         guard request.s3.parameters.contains("snapshots") else { return TigrisHeaders.list(catalog, of: permit) }
+        let schedules = (try? head.schedules()) ?? []
         let snapshots = catalog.visible.map { snapshot in
-            view(snapshot, permit).with([JSONMember("uniqueBytes", .integer(Int(space.bytes(of: snapshot.number))))])
+            view(snapshot, permit, schedules: schedules).with([
+                JSONMember("uniqueBytes", .integer(Int(space.bytes(of: snapshot.number))))
+            ])
         }
         let forks = catalog.snapshots.flatMap { snapshot in
             snapshot.forks.map { fork -> JSONValue in
@@ -38,9 +41,9 @@ enum S3Snapshots {
     static func create(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let isTigris = !request.s3.parameters.contains("snapshots")
         let name = isTigris ? try TigrisHeaders.snapshotName(in: request) : parameter("name", of: request)
-        let (schedule, lock) = (parameter("schedule", of: request), try lockEnd(of: request))
+        let lock = try lockEnd(of: request)
         let snapshot = try await translatingErrors {
-            try await permit.takeSnapshot(name: name, schedule: schedule, lockedUntil: lock, renames: isTigris)
+            try await permit.takeSnapshot(name: name, lockedUntil: lock, renames: isTigris)
         }
         guard !isTigris else { return TigrisHeaders.response(to: request, snapshot) }
         // Large objects and old versions in these containers change with them.
@@ -74,6 +77,9 @@ enum S3Snapshots {
     static func translatingErrors<Value>(_ operation: () async throws -> Value) async throws -> Value {
         do { return try await operation() } catch let error as OperationError {
             if error == BucketSnapshots.missing { throw S3Error(.noSuchSnapshot) }
+            if error == BucketSnapshots.missingSchedule {
+                throw S3Error(.noSuchConfiguration, "The bucket has no such schedule.")
+            }
             guard error.kind == .forbidden, let text = error.text else { throw error }
             throw S3Error(.accessDenied, String(decoding: text, as: UTF8.self))
         }
@@ -81,17 +87,17 @@ enum S3Snapshots {
 
     // MARK: Requests
 
-    private static func parameter(_ name: StaticString, of request: ProxyRequest) -> String? {
+    static func parameter(_ name: StaticString, of request: ProxyRequest) -> String? {
         request.s3.parameters.value(of: name).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    private static func requiredName(in request: ProxyRequest) throws(S3Error) -> String {
+    static func requiredName(in request: ProxyRequest) throws(S3Error) -> String {
         guard let name = parameter("name", of: request) else { throw S3Error(.invalidArgument, "name is missing.") }
         return name
     }
 
     private static func lockEnd(of request: ProxyRequest) throws(S3Error) -> Int64? {
-        try refuseUnknown(request.s3.parameters, known: ["snapshots", "name", "lock-until", "schedule"])
+        try refuseUnknown(request.s3.parameters, known: ["snapshots", "name", "lock-until"])
         guard let given = request.s3.parameters.value(of: "lock-until") else { return nil }
         guard let seconds = S3Date.seconds(Array(given)) else {
             throw S3Error(.invalidArgument, "lock-until is a date in ISO 8601, such as 2030-01-31T12:00:00Z.")
@@ -101,11 +107,11 @@ enum S3Snapshots {
 
     // MARK: Views
 
-    private static func view(_ snapshot: Snapshot, _ permit: BucketPermit) -> JSONValue {
+    static func view(_ snapshot: Snapshot, _ permit: BucketPermit, schedules: [SnapshotSchedule] = []) -> JSONValue {
         let (origin, schedule): (String, String?) =
             switch snapshot.origin {
             case .user: ("user", nil)
-            case .schedule(let id): ("schedule", id)
+            case .schedule(let id): ("schedule", schedules.first { $0.id == id }?.name)
             case .restore: ("restore", nil)
             case .fork: ("fork", nil)
             }
@@ -118,7 +124,7 @@ enum S3Snapshots {
         ]
     }
 
-    private static func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
+    static func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
     private static func time(_ time: Timestamp) -> JSONValue { text(SwiftTimestamp.s3(time.ticks)) }
 }
 

@@ -4,7 +4,7 @@ import Ring
 package import StorageWire
 
 /// Looks after the buckets that have or have had snapshots: frees and counts their kept records (`KeptRecordSweep`),
-/// forgets forks that are gone, and deletes retired buckets.
+/// runs their schedules, forgets forks that are gone, and deletes retired buckets.
 ///
 /// It visits a bucket only after a change, and lists its kept records for at most a hundredth of the time.
 package final class SnapshotWorker: @unchecked Sendable {
@@ -63,7 +63,10 @@ package final class SnapshotWorker: @unchecked Sendable {
     func run() -> EventLoopFuture<Void> { walk.run() }
 
     private func visit(_ bucket: TableTarget, _ state: TableState) async throws(OperationError) {
-        guard var head = state.head, head.storedItem(Self.item) != nil else { return walk.rest(bucket) }
+        // A bucket that was recovered from a backup has only its schedules.
+        guard var head = state.head, head.storedItem(Self.item) ?? head.storedItem(SnapshotSchedule.item) != nil else {
+            return walk.rest(bucket)
+        }
         if known.count >= Self.maxRemembered { known.removeAll() }
         var upkeep = Upkeep(generation: head.generation)
         if let earlier = known[bucket.hash], earlier.generation == head.generation { upkeep = earlier }
@@ -74,6 +77,7 @@ package final class SnapshotWorker: @unchecked Sendable {
             head = settled
             guard try await copyCatalog(of: head, bucket, &upkeep) else { return }
         }
+        await walk.runSchedules(of: bucket, state)
         if head.isRetired, head.snapshots.snapshots.isEmpty { return try await delete(retired: head, bucket) }
         try await sweepIfDue(bucket, head, change: (state.lastChange, state.rows), &upkeep)
         try await checkLimit(of: head, bucket)

@@ -6,6 +6,8 @@ package import ServiceAPI
 package struct ScheduleClient {
     private let session: CloudSession
 
+    package static let headings = ["NAME", "TAKES", "OF", "AT", "KEEPS", "NEXT RUN", "STATUS"]
+
     package init(_ session: CloudSession) { self.session = session }
 
     package func add(_ request: CreateScheduleRequest) throws -> CommandResult {
@@ -27,9 +29,8 @@ package struct ScheduleClient {
     package func list() throws -> CommandResult {
         let received = try session.get([Received<ScheduleView>].self, .compute, "/os-schedules")
         let schedules = received.map(\.view)
-        let headings = ["NAME", "TAKES", "OF", "AT", "KEEPS", "NEXT RUN", "STATUS"]
         return CommandResult(
-            .array(received.map(\.document)), table: [headings] + schedules.map(\.row),
+            .array(received.map(\.document)), table: [Self.headings] + schedules.map(\.row),
             notes: schedules.flatMap(\.problems))
     }
 
@@ -52,9 +53,23 @@ package struct ScheduleClient {
         return CommandResult(["id": id.stored], "Removed schedule \(name). Its snapshots and backups stay.")
     }
 
+    /// A timetable, for a list.
+    package static func text(times: [String], days: [String], zone: String) -> String {
+        let shown = times.count > 4 ? "\(times.count) times from \(times[0])" : times.joined(separator: ",")
+        return (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(zone)"
+    }
+
     private func id(_ name: String) throws -> ScheduleID {
         let all = try session.get([ScheduleView].self, .compute, "/os-schedules")
         return try CloudSession.choose(name, among: all.map { ($0.id, $0.name) }, "schedule")
+    }
+}
+
+extension RetentionCounts {
+    /// Such as `7 daily, 4 weekly`.
+    package var text: String {
+        let periods = [(last, "last"), (daily, "daily"), (weekly, "weekly"), (monthly, "monthly")]
+        return periods.compactMap { count, period in count.map { "\($0) \(period)" } }.joined(separator: ", ")
     }
 }
 
@@ -66,13 +81,10 @@ extension ScheduleView {
     fileprivate var row: [String] {
         let chosen = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
         let subjects = allProjects ? "all projects" : all ? "all" : chosen
-        let shown = times.count > 4 ? "\(times.count) times from \(times[0])" : times.joined(separator: ",")
-        let when = (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(timeZone)"
-        let periods = [(keep.last, "last"), (keep.daily, "daily"), (keep.weekly, "weekly"), (keep.monthly, "monthly")]
-        let counts = periods.compactMap { count, period in count.map { "\($0) \(period)" } }
         let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
         return [
-            name, takes, subjects, when, counts.joined(separator: ", "), nextRun?.text(.secondsWithZone) ?? "-",
+            name, takes, subjects, ScheduleClient.text(times: times, days: days, zone: timeZone), keep.text,
+            nextRun?.text(.secondsWithZone) ?? "-",
             status.rawValue,
         ]
     }

@@ -2,6 +2,7 @@ import PlatformKit
 import SQL
 import ServiceAPI
 import Synchronization
+import Timetables
 
 /// Finds the servers that have no recent backup outside this store.
 struct OffsiteCheck {

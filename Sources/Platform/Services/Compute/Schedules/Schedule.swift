@@ -1,6 +1,7 @@
 import PlatformKit
 import SQL
 import ServiceAPI
+import Timetables
 
 /// Takes snapshots or backups of some of a project's resources. See Documentation/guides/schedules.md.
 struct Schedule: Record, Equatable {

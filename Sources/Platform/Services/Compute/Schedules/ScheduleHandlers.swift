@@ -1,6 +1,7 @@
 import PlatformKit
 import SQL
 import ServiceAPI
+import Timetables
 
 /// `os-schedules`.
 struct ScheduleHandlers: Sendable {
@@ -242,4 +243,11 @@ struct ScheduleQuery: Query {
     static let unknownMembers: UnknownMembers? = .refusedSince(75)
 
     var projectID: String?
+}
+
+extension RetentionRule {
+    fileprivate init(_ counts: RetentionCounts) {
+        self.init()
+        (last, daily, weekly, monthly) = (counts.last, counts.daily, counts.weekly, counts.monthly)
+    }
 }

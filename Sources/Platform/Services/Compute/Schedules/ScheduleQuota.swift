@@ -1,6 +1,7 @@
 import Daemon
 import PlatformKit
 import ServiceAPI
+import Timetables
 
 /// Refuses a schedule that would outgrow its project's quota, since its runs would fail for good from then on.
 struct ScheduleQuota {

@@ -1,6 +1,7 @@
 import PlatformKit
 import SQL
 import ServiceAPI
+import Timetables
 
 /// Starts the runs that are due, follows them, and deletes what retention no longer keeps. One node at a time does this.
 struct ScheduleRunner {

@@ -1,6 +1,7 @@
 import PlatformKit
 import SQL
 import ServiceAPI
+import Timetables
 
 extension ScheduleView {
     init(_ schedule: Schedule, at now: Int64, in rows: SQLConnection) throws {

@@ -6,6 +6,7 @@ struct Action: Sendable {
     /// What is too particular to be described as calls.
     enum Handler: String {
         case deleteObjects = "delete-objects"
+        case restoreSnapshot = "restore-snapshot"
         case shareObject = "share-object"
         case saveSettings = "save-settings"
         case saveRule = "save-rule"

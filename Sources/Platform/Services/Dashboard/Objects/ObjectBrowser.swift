@@ -10,7 +10,7 @@ import S3Protocol
 struct ObjectBrowser {
     let page: Page
 
-    /// A request has deleted as many objects as it may.
+    /// A request has deleted or restored as many objects as it may.
     struct Unfinished: Error {
         let lastKey: String?
     }
@@ -45,7 +45,7 @@ struct ObjectBrowser {
     func item(_ id: String) throws -> JSONValue {
         let (bucket, key) = id.splitAtFirstSlash
         guard key.utf8.count <= Self.maxKeyBytes else { throw Fault.invalid("The name is too long.") }
-        let item = Self.entry(bucket, key)
+        let item = Self.entry(bucket, key).with(try snapshot(shownBy: bucket))
         guard item["is_folder"] == false else {
             // A request about the bucket could need a right that the user lacks. The listing tells if it is missing.
             if hasOnlyS3 { return item }
@@ -71,6 +71,21 @@ struct ObjectBrowser {
                 JSONMember("metadata", .object(metadata)),
                 JSONMember("last_modified", modified.map { .integer(Int($0)) } ?? .null),
             ])
+    }
+
+    /// For `BUCKET--at-NAME`, the members `live_bucket` and `snapshot`. A migrated bucket can have such a name too.
+    private func snapshot(shownBy bucket: String) throws -> [JSONMember] {
+        guard let separator = bucket.ranges(of: "--at-").last, separator.lowerBound > bucket.startIndex else {
+            return []
+        }
+        let live = String(bucket[..<separator.lowerBound])
+        do { try page.api.json("HEAD", try path(live)) } catch let fault as Fault where fault.status < 500 {
+            if fault.status == 404 { return [] }
+        }
+        return [
+            JSONMember("live_bucket", .string(live)),
+            JSONMember("snapshot", .string(String(bucket[separator.upperBound...]))),
+        ]
     }
 
     static func entry(_ bucket: String, _ key: String) -> JSONValue {
@@ -108,10 +123,12 @@ struct ObjectBrowser {
         } catch let fault as Fault where hasOnlyS3 && fault.status == 403 {
             (listing, isRefused) = (namedFolders(in: bucket, beginningWith: start, after: query["marker"]), true)
         }
+        let inherited = (item.members ?? []).filter { ["live_bucket", "snapshot"].contains($0.name) }
         let all = listing.compactMap { row -> JSONValue? in
             let key = (row["subdir"] ?? row["name"])?.plain ?? ""
             // An empty folder exists as an object with its name.
-            return key.utf8.count == prefix.utf8.count ? .none : row.with(Self.entry(bucket, key).members ?? [])
+            return key.utf8.count == prefix.utf8.count
+                ? .none : row.with((Self.entry(bucket, key).members ?? []) + inherited)
         }
         let kept = [("id", id), ("q", search)]
         let resources = Resources(page: page, panel: try page.panel(Self.panel), scope: page.scope)
@@ -123,12 +140,13 @@ struct ObjectBrowser {
             table.set("emptyTitle", "You are not allowed to list this folder")
             table.set("emptyHelp", nil)
         }
+        if !inherited.isEmpty { table.set("emptyHelp", nil) }
         table.set("first", query["marker"] == nil ? nil : Address.of(Self.panel, kept))
         table.set(
             "next", all.count > size ? Address.of(Self.panel, kept + [("marker", all[size - 1]["key"]?.string)]) : nil)
         return [
             "template": "folder", "id": "\(bucket)/\(prefix)", "table": table,
-            "canUpload": page.scope["$member"].isTrue, "isPartial": isRefused && !all.isEmpty,
+            "canUpload": page.scope["$member"].isTrue && inherited.isEmpty, "isPartial": isRefused && !all.isEmpty,
         ]
     }
 
@@ -178,7 +196,7 @@ struct ObjectBrowser {
 
     /// Deletes an object, or what follows `marker` in a folder.
     func delete(_ item: JSONValue, after marker: String?) throws {
-        let allowed = (page.request.isScripted ? Self.maxDeletedByScript : Self.maxDeleted) - page.deletedObjects
+        let allowed = (page.request.isScripted ? Self.maxDeletedByScript : Self.maxDeleted) - page.changedObjects
         guard allowed > 0 else { throw Unfinished(lastKey: marker) }
         let (bucket, key) = (item["id"]?.plain ?? "").splitAtFirstSlash
         var keys = [key]
@@ -187,7 +205,7 @@ struct ObjectBrowser {
                 $0["name"]?.string
             }
         }
-        page.deletedObjects += keys.count
+        page.changedObjects += keys.count
         for key in keys {
             do { try page.api.json("DELETE", try path(bucket, key)) } catch let fault as Fault where fault.status == 404
             {}

@@ -43,7 +43,7 @@ struct ActionPages {
                 failed.append((scope, fault))
             } catch let rest as ObjectBrowser.Unfinished {
                 if request.isScripted, failed.isEmpty { return continuation(targets, from: index, rest) }
-                failed.append((scope, Fault.conflict("Not everything has been deleted yet. Repeat this for the rest.")))
+                failed.append((scope, Fault.conflict("Not everything is done yet. Repeat this for the rest.")))
             }
         }
         guard let fault = failed.first?.fault else { return try finish(done) }
@@ -103,12 +103,15 @@ struct ActionPages {
         return try form(targets, preview: ["digest": digest, "groups": groups])
     }
 
-    /// Tells the page's script how many objects are gone, and where to send the form for the others.
+    /// Tells the page's script how many objects are done, and where to send the form for the others.
     private func continuation(_ targets: [Scope], from index: Int, _ rest: ObjectBrowser.Unfinished) -> WebResponse {
         let ids: [(String, String?)] = targets[index...].map { ("id", $0["$id"].string) }
         let place: [(String, String?)] = [("after", rest.lastKey), ("done", "\(doneEarlier + index)")]
         let address = Address.of(panel.id, [("action", action.id)] + ids + place)
-        var response = WebResponse.json(["next": .string(address), "deleted": .integer(page.deletedObjects)])
+        var response = WebResponse.json([
+            "next": .string(address), "changed": .integer(page.changedObjects),
+            "verb": action.removes ? "Deleted" : "Restored",
+        ])
         response.status = 202
         return response
     }
@@ -149,6 +152,10 @@ struct ActionPages {
         var (scope, undo): (Scope, [(call: APICall, scope: Scope)]) = (scope, [])
         switch action.handler {
         case .deleteObjects: try ObjectBrowser(page: page).delete(scope.item, after: marker)
+        case .restoreSnapshot:
+            let keepsNew = scope["$form"]["deletes"] != true
+            scope["$result"] = .string(
+                try SnapshotRestoration(page: page).run(scope.item, keepsNew: keepsNew, after: marker))
         case .shareObject:
             scope["$result"] = try ObjectBrowser(page: page).share(scope.item, seconds: scope["$form"]["seconds"])
         case .saveSettings:

@@ -12,7 +12,7 @@ final class Page {
     var isBusy = false
     /// The names of linked resources by panel and id; `nil` for one that the user cannot see.
     var linkedNames: [[String]: String?] = [:]
-    var deletedObjects = 0
+    var changedObjects = 0
     /// Cookies for the response.
     var headers: APIClient.Headers = []
     private var menuCount = 0

@@ -103,7 +103,7 @@ async function submit(form, button) {
   const body = new URLSearchParams();
   for (const [name, value] of new FormData(form)) body.append(name, value.name ?? value);
   let response = await send(button?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body });
-  if (response.status === 202) response = await continueDeletion(response, body);
+  if (response.status === 202) response = await continueAction(response, body);
   if (!response) return;
   if (response.status !== 204) return showDialog(await parse(response));
   const upload = response.headers.get("X-Upload");

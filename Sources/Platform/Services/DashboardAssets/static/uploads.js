@@ -82,16 +82,16 @@ async function uploadFormFile(url, file) {
   await transfer.end();
 }
 
-// The server deletes some objects in each request, and says where to go on. Returns its last response, unless cancelled.
-async function continueDeletion(response, body) {
-  const transfer = new Transfer("Deleting");
+// The server deletes or restores some objects in each request, and says where to go on. Returns its last response, unless cancelled.
+async function continueAction(response, body) {
+  const transfer = new Transfer("Working");
   dialog.close();
   try {
     for (let count = 0; response.status === 202; ) {
-      const { deleted, next } = await response.json();
-      const progress = `${(count += deleted).toLocaleString("en")} objects`;
-      if (transfer.isCancelled) return toast(`Stopped after deleting ${progress}.`);
-      transfer.node.firstChild.data = `Deleted ${progress} so far`;
+      const { changed, verb, next } = await response.json();
+      const progress = `${(count += changed).toLocaleString("en")} objects`;
+      if (transfer.isCancelled) return toast(`Stopped after ${progress}.`);
+      transfer.node.firstChild.data = `${verb} ${progress} so far`;
       response = await send(next, { method: "POST", body });
     }
     return response;

@@ -1,16 +1,17 @@
 import Encoding
-import PlatformKit
-import ServiceAPI
+import JSON
 
-/// What a schedule keeps of one server, volume or database: all that any of these counts asks for.
-struct RetentionRule: StoredValue, Equatable {
+/// What a schedule keeps of one server, volume, database or bucket: all that any of these counts asks for.
+package struct RetentionRule: StoredValue, Equatable {
     /// The newest ones.
-    var last: Int?
+    package var last: Int?
     /// The newest of each of so many days, weeks and months. Periods without any do not count.
-    var daily, weekly, monthly: Int?
+    package var daily, weekly, monthly: Int?
+
+    package init() {}
 
     /// How many it keeps once every count is reached.
-    func count(under timetable: Timetable, at now: Int64) -> Int {
+    package func count(under timetable: Timetable, at now: Int64) -> Int {
         let span = max(7 * max(last ?? 0, daily ?? 0, weekly ?? 0), 31 * (monthly ?? 0)) + 7
         let today = timetable.day(of: now)
         var days: [Int64] = []
@@ -22,7 +23,7 @@ struct RetentionRule: StoredValue, Equatable {
     }
 
     /// The indices of those to keep, given their local dates in days since 1970, newest first.
-    func kept(ofDays days: [Int64]) -> Set<Int> {
+    package func kept(ofDays days: [Int64]) -> Set<Int> {
         func newest(_ count: Int?, of periods: [Int64]) -> ArraySlice<Int> {
             periods.indices.filter { $0 == 0 || periods[$0] != periods[$0 - 1] }.prefix(count ?? 0)
         }
@@ -31,11 +32,5 @@ struct RetentionRule: StoredValue, Equatable {
         return Set(days.indices.prefix(last ?? 0)).union(newest(daily, of: days))
             .union(newest(weekly, of: days.map { ($0 + 3) / 7 }))
             .union(newest(monthly, of: dates.map { Int64($0.year * 12 + $0.month) }))
-    }
-}
-
-extension RetentionRule {
-    init(_ counts: RetentionCounts) {
-        self.init(last: counts.last, daily: counts.daily, weekly: counts.weekly, monthly: counts.monthly)
     }
 }

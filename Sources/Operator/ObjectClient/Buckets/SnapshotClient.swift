@@ -1,0 +1,102 @@
+import HTTPClient
+package import JSON
+import LocalNode
+
+/// The requests about a bucket's snapshots, forks and schedules. See Documentation/reference/snapshots-api.md.
+package struct SnapshotClient {
+    /// A snapshot in a response.
+    package struct Snapshot: Decodable {
+        package let name, bucket, time, origin: String
+        package let schedule, lockedUntil: String?
+        package let objects, bytes: Int64
+        package let uniqueBytes: Int64?
+        package let notIncluded: [String]?
+    }
+
+    /// The response to `GET ?snapshots`.
+    package struct Overview: Decodable {
+        package struct Fork: Decodable {
+            package let bucket: String
+            package let snapshot: String?
+        }
+
+        package struct Base: Decodable {
+            package let bucket, time: String?
+        }
+
+        package let snapshots: [Snapshot]
+        package let forks: [Fork]
+        package let base: Base?
+        package let space: Int64
+    }
+
+    /// One difference between two states of a bucket.
+    package struct Change: Codable {
+        package let key, change: String
+        package let versionId: String?
+        package let size: Int64
+    }
+
+    private let bucket: Bucket
+    /// The `Overview` when this was made.
+    package let document: JSONValue
+
+    /// Fails at a store without snapshots, which could take the other requests for CreateBucket and DeleteBucket.
+    package init(_ location: S3Location, _ client: S3Client) throws {
+        bucket = Bucket(location, client)
+        let request = bucket.request("GET", "snapshots")
+        guard let response = try S3Failure.ignoring(501, in: { try client.send(request) }),
+            let document = try? JSONValue(parsing: response.body), document["snapshots"] != nil
+        else { throw CommandError("this store has no snapshots of buckets. They need Ringfort 1.1 or later") }
+        self.document = document
+    }
+
+    package var name: String { bucket.name }
+
+    package func overview() throws -> Overview { try document.read() }
+
+    package func snapshot(named name: String) throws -> Snapshot {
+        guard let snapshot = try overview().snapshots.first(where: { $0.name == name }) else {
+            let list = "ringfort bucket snapshot list \(Quoting.shell(bucket.name))"
+            throw CommandError("the bucket \(bucket.name) has no snapshot \(name). See: \(list)")
+        }
+        return snapshot
+    }
+
+    /// Leaves out the parameters that are `nil`. An empty response is null.
+    @discardableResult
+    package func send(_ method: String, _ subresource: String, _ parameters: [String: String?] = [:]) throws
+        -> JSONValue
+    {
+        var request = bucket.request(method, subresource)
+        request.query.merge(parameters.compactMapValues { $0 }) { $1 }
+        let body = try bucket.client.send(request).body
+        guard !body.isEmpty else { return .null }
+        guard let document = try? JSONValue(parsing: body) else { throw S3Failure.malformed("expected JSON") }
+        return document
+    }
+
+    /// Repeats a request until its response names no next page.
+    package func forEachPage(
+        _ method: String, _ subresource: String, _ parameters: [String: String?], _ body: (JSONValue) throws -> Void
+    ) throws {
+        var parameters = parameters
+        while true {
+            let page = try send(method, subresource, parameters)
+            try body(page)
+            guard let next = page["next"]?.string else { return }
+            parameters["continuation-token"] = next
+        }
+    }
+
+    /// - Parameter snapshot: `nil` for the present moment.
+    package func fork(as name: S3Location, snapshot: String?) throws {
+        var headers = [HTTPField("x-tigris-fork-source-bucket", bucket.name)]
+        if let snapshot {
+            headers.append(HTTPField("x-tigris-fork-source-bucket-snapshot", try self.snapshot(named: snapshot).name))
+        }
+        try Bucket(name, bucket.client).create(in: bucket.client.endpoint.region, headers: headers)
+    }
+
+    package static func isDenial(_ error: any Error) -> Bool { (error as? S3Failure)?.status == 403 }
+}
