@@ -104,6 +104,7 @@ final class SimulatedNode: @unchecked Sendable {
     var mayShard: () -> Bool = { false }
     /// For the credentials of remotes.
     var objectKeys: ObjectKeys?
+    var foreignSource: SimulatedSource?
     var hasSlowDisks = false
     /// Until then, its disks hang or crawl.
     var sickness: (until: UInt64, hangs: Bool)? { didSet { hungUntil = max(hungUntil, sickness?.until ?? 0) } }
@@ -170,12 +171,14 @@ final class SimulatedNode: @unchecked Sendable {
             let ticks = Int64(world.now / 10_000)
             return UInt64(Int64(Self.epoch) + ticks + ticks * drift / 1_000_000 + skew)
         }
+        let sources = foreignSource.map { SimulatedSource.Sources(source: $0, workers: workers) }
+        var surroundings = StorageServices.Surroundings(
+            nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
+            objectKeys: objectKeys, logger: logger, largeTransferBytes: 4 << 10, limits: Self.limits,
+            mayShard: { [unowned self] in $0.makeSucceededFuture(mayShard()) })
+        surroundings.foreignSources = sources
         let services = StorageServices(
-            logs: logs, names: [:], rings: CurrentRings(rings), times: times,
-            surroundings: StorageServices.Surroundings(
-                nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
-                objectKeys: objectKeys, logger: logger, largeTransferBytes: 4 << 10, limits: Self.limits,
-                mayShard: { [unowned self] in $0.makeSucceededFuture(mayShard()) })
+            logs: logs, names: [:], rings: CurrentRings(rings), times: times, surroundings: surroundings
         ) { _, call in call.reply(.failed(StorageFailure(.refused))) }
         let local = LocalNode(handler: services.handler)
         var byDevice: [UInt16: any StorageNode] = [:]
@@ -202,6 +205,7 @@ final class SimulatedNode: @unchecked Sendable {
                 eventLoop: loop, cluster: running.cluster,
                 timestamps: TimestampSource(tieBreak: tieBreak) { clock.ticks }, workers: workers,
                 limits: Self.limits)
+            running.proxy?.foreignSources = sources
         }
         for (id, log) in running.order { maintain(log, of: id, running) }
     }

@@ -27,6 +27,8 @@ struct BucketSimulationTests {
         case settings
         /// The sweeper meets an idle upload that gets a part, or is being completed.
         case idleUploads
+        /// Writers and paused nodes meet the cut, and clients meet a fill or a restore.
+        case cut, fork, restore, foreignBase
 
         var features: Set<BucketFeature> {
             switch self {
@@ -45,6 +47,10 @@ struct BucketSimulationTests {
             case .lockedSymlink: [.locks, .symlinks]
             case .settings: [.settings, .locks, .crashes]
             case .idleUploads: [.idleUploads, .versioning, .crashes]
+            case .cut: [.snapshots, .conditions, .linkFaults]
+            case .fork: [.forks, .versioning, .multipart, .bucketDeletion]
+            case .restore: [.restores, .versioning, .multipart]
+            case .foreignBase: [.foreignBase, .conditions, .crashes]
             }
         }
     }

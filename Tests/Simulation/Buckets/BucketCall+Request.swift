@@ -10,6 +10,8 @@ extension BucketCall {
     static let mirrorBucket = "mirror"
     /// The bucket that gets every kind of setting.
     static let settingsBucket = "settings"
+    /// The bucket whose base is outside the store.
+    static let servedBucket = "served"
 
     static func body(_ content: Content) -> [UInt8] {
         let pattern = Array("\(content);".utf8)
@@ -81,6 +83,10 @@ extension BucketCall {
         }
         if case .configure(let setting, let value) = action { headers += setting.headers(for: value) }
         if action == .dialect { headers.append(("x-ringfort-dialect", "minio")) }
+        if case .fork(let parent, let snapshot) = action {
+            headers.append(("x-tigris-fork-source-bucket", parent))
+            if let snapshot { headers.append(("x-tigris-fork-source-bucket-snapshot", snapshot)) }
+        }
         if action == .metadata { headers.append(("X-Object-Meta-Call", "\(number)")) }
         if action == .sync { headers.append(("X-Container-Sync-Key", "key")) }
         if action == .sync, bucket == Self.modelledBucket {
@@ -135,7 +141,14 @@ extension BucketCall {
         case .listParts(let upload): ("GET", "?uploadId=\(upload)", [])
         case .list: ("GET", api == .s3 ? "?list-type=2" : "?format=xml", [])
         case .listVersions: ("GET", "?versions", [])
-        case .createBucket: ("PUT", "", [])
+        case .createBucket, .fork: ("PUT", "", [])
+        case .snapshot(let name): ("PUT", "?snapshots&name=\(name)", [])
+        case .lockSnapshot(let name, let day):
+            ("POST", "?snapshots&name=\(name)&lock-until=\(Self.date(day).replacing(":", with: "%3A"))", [])
+        case .deleteSnapshot(let name): ("DELETE", "?snapshots&name=\(name)", [])
+        case .restoreSnapshot(let name, let prefix):
+            ("POST", "?snapshot-restore&name=\(name)" + (prefix.isEmpty ? "" : "&prefix=\(prefix)"), [])
+        case .listSnapshots: ("GET", "?snapshots", [])
         case .versioning(let isOn):
             ("PUT", "?versioning", xml("VersioningConfiguration/Status", isOn ? "Enabled" : "Suspended"))
         case .dialect: ("PUT", "?ringfort-dialect", [])

@@ -1,6 +1,12 @@
 import S3Protocol
 
 extension BucketCall {
+    /// Some of those that no request may change in a snapshot.
+    private static let frozenHeaders = [
+        "etag", "last-modified", "x-amz-tagging-count", "x-amz-meta-call", "x-object-meta-call",
+        "x-amz-storage-class", "x-amz-object-lock-legal-hold",
+    ]
+
     /// Takes the outcome from what the server has sent. It stays unknown if the response is cut off.
     ///
     /// Throws if the response is wrong whatever the bucket holds.
@@ -25,6 +31,15 @@ extension BucketCall {
                 throw Simulation.Failure(description: "\(self) gets bytes that nobody wrote")
             }
             entries = [Entry(key: key, content: response.body.count, version: id)]
+            if isToView { shown = Self.frozenHeaders.compactMap { response.headers[$0] }.joined(separator: " ") }
+        case .listSnapshots:
+            outcome = .done
+            entries = json(response).split(separator: #""name":""#).dropFirst().map {
+                Entry(key: String($0.prefix { $0 != "\"" }))
+            }
+        case .restoreSnapshot where status == 200:
+            let isWhole = json(response).contains(#""failed":[]"#) && !json(response).contains(#""next":""#)
+            if !isWhole { outcome = .unknown }
         case .list, .listVersions:
             outcome = .done
             entries = document?.children.compactMap(entry) ?? []
@@ -58,6 +73,8 @@ extension BucketCall {
         return error.value(of: "Code").map(text) == "AccessDenied" ? 403 : 503
     }
 
+    private func json(_ response: HTTPResponse) -> String { text(response.body).filter { !$0.isWhitespace } }
+
     private func entry(_ element: XMLElement) -> Entry? {
         guard let name = element.value(of: api == .s3 ? "Key" : "name") else { return nil }
         return Entry(
@@ -68,6 +85,10 @@ extension BucketCall {
     /// Any other error fails the run, so that a request which the store never accepts is noticed.
     private var expectedErrors: [Int] {
         switch action {
+        case _ where isToView && !isRead: [404, 405]
+        case .snapshot, .restoreSnapshot, .fork: [404, 409]
+        case .lockSnapshot: [400, 403, 404, 409]
+        case .deleteSnapshot: [403, 404]
         case .put: [404] + (condition == nil ? [] : [409, 412]) + (lock == nil ? [] : [400])
         case .complete: [400, 404, 409, 412]
         case .getVersion: [404, 405, 409]
@@ -79,7 +100,7 @@ extension BucketCall {
         case .retain: [400, 403, 404, 405]
         case .restore, .replication: [400, 404]
         case .get, .abort, .createBucket, .deleteBucket, .versioning, .enableLock, .dialect: [404, 409]
-        case .beginUpload, .putPart, .listParts, .list, .listVersions, .lifecycle, .show: [404]
+        case .beginUpload, .putPart, .listParts, .list, .listVersions, .listSnapshots, .lifecycle, .show: [404]
         case .configure: [400, 404, 409]
         case .notifications, .inventory, .sync: []
         }

@@ -31,6 +31,10 @@ extension BucketCluster {
         where lost.isSuperset(of: devices(of: bucket)) {
             lostTables[bucket] = world.now
         }
+        let withBase = calls.filter { $0.isFork || $0.bucket == BucketCall.servedBucket }.map(\.bucket)
+        if settingsLost != nil || withBase.contains(where: { lost.isSuperset(of: devices(of: $0)) }) {
+            historiesLost = world.now
+        }
         for node in nodes {
             node.end(losesPower: false)
             for device in node.devices where lost.contains(device) { node.replaceDisk(device) }

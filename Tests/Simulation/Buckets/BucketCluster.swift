@@ -60,6 +60,9 @@ final class BucketCluster {
     var settingsLost: ClosedRange<UInt64>?
     /// When the tables of other buckets were lost. No repair brings back their settings, such as the mirror's sync key.
     var lostTables: [String: UInt64] = [:]
+    /// When a bucket's own table was lost, with its snapshots and its base.
+    var historiesLost: UInt64?
+    let source: SimulatedSource?
     /// The servers that its nodes can reach, by how the paths of their requests begin.
     var outbound: [(prefix: String, serve: Server)] = []
     /// By their names. To be set before the start.
@@ -84,6 +87,7 @@ final class BucketCluster {
         copies = features.contains(.oneCopy) ? 1 : features.contains(.twoCopies) ? 2 : nodeCount
         hasSingleProxy = features.contains(.singleProxy) || nodeCount == 1
         mayShard = features.contains(.shards)
+        source = features.contains(.foreignBase) ? SimulatedSource(keepsVersions: world.chance(0.5)) : nil
         if features.contains(.idleUploads) { settingValues["s3.upload-expiry"] = "\(BucketModel.uploadExpiry)" }
         used = features.intersection(
             BucketFeature.fewerCopies.union([.erasureCoding, .singleProxy, .skew, .previousFormats]))
@@ -112,6 +116,7 @@ final class BucketCluster {
                 logger: logger,
                 onCrash: { [unowned self] in restart($0) })
             node.objectKeys = Self.keys
+            node.foreignSource = source
             // As on a real device, the head of a bucket with all its settings has to fit.
             node.maximumMetadata = 8 << 10
             if features.contains(.settings) { (node.maximumMetadata, node.segmentSize) = (128 << 10, 8 << 20) }
@@ -317,6 +322,15 @@ final class BucketCluster {
             "  \(name)#\(call.number) \(call.outcome) \(call.status) \(call.version ?? call.upload ?? call.shown ?? "")"
                 + call.entries.map { "[\($0.key) \($0.content?.description ?? "marker") \($0.version ?? "-")]" }
                 .joined())
+    }
+
+    /// Notes a write that has succeeded elsewhere.
+    func assume(_ write: BucketCall) {
+        world.run(until: world.now + Self.second / 100)
+        (write.number, write.began, write.ended) = (calls.count, world.now, world.now)
+        (write.outcome, write.status) = (.done, 200)
+        calls.append(write)
+        timeline.add("the source has \(write)")
     }
 
     /// Sends a request without rivals, and waits for its response.

@@ -4,12 +4,14 @@ package enum BucketFeature: String, CaseIterable, Sendable {
     case largeObjects, symlinks, bucketDeletion, events, inventory, containerSync
     case erasureCoding, shards, secondSite, singleProxy
     case disconnects, slowClients, crashes, linkFaults, diskFaults, lostListings, skew
-    case settings, previousFormats, twoCopies, oneCopy, oneDisk, idleUploads
+    case settings, previousFormats, twoCopies, oneCopy, oneDisk
+    case idleUploads, snapshots, forks, restores, foreignBase
 
     /// The ways to have fewer than three copies. A third of the seeds have one of them.
     static let fewerCopies: Set<BucketFeature> = [.twoCopies, .oneCopy, .oneDisk]
     /// These are drawn from a generator of their own, so that a test can run its seed without them.
-    static let variations = fewerCopies.union([.settings, .previousFormats, .idleUploads])
+    static let variations = fewerCopies.union([.settings, .previousFormats] + needingCurrentFormats)
+    private static let needingCurrentFormats = [idleUploads, .snapshots, .forks, .restores, .foreignBase]
 
     static func some(in world: World) -> Set<BucketFeature> {
         Set(allCases.filter { !variations.contains($0) && world.chance($0.probability) })
@@ -21,7 +23,7 @@ package enum BucketFeature: String, CaseIterable, Sendable {
         let copies = [twoCopies, .oneCopy, .oneDisk]
         let index = Int.random(in: 0..<3 * copies.count, using: &random)
         if index < copies.count { chosen.append(copies[index]) }
-        chosen += [idleUploads].filter { Double.random(in: 0..<1, using: &random) < $0.probability }
+        chosen += needingCurrentFormats.filter { Double.random(in: 0..<1, using: &random) < $0.probability }
         return Set(chosen)
     }
 
@@ -32,7 +34,7 @@ package enum BucketFeature: String, CaseIterable, Sendable {
         // No fault may take the only copy.
         case .oneCopy: [.erasureCoding, .lostListings, .twoCopies]
         case .oneDisk: [.erasureCoding, .lostListings, .twoCopies, .oneCopy]
-        case .previousFormats: [.idleUploads]
+        case .previousFormats: Set(Self.needingCurrentFormats)
         default: []
         }
     }
@@ -41,6 +43,7 @@ package enum BucketFeature: String, CaseIterable, Sendable {
         switch self {
         case .erasureCoding, .shards, .secondSite, .singleProxy, .linkFaults, .diskFaults, .skew, .settings: 0.25
         case .events, .inventory, .containerSync, .lostListings, .previousFormats, .idleUploads: 0.15
+        case .forks, .restores, .foreignBase: 0.25
         default: 0.5
         }
     }
@@ -58,6 +61,9 @@ extension BucketCall {
         case .tag, .untag, .metadata: features.append(.tags)
         case .lifecycle(let rule?): features.append(rule.kind == .transition ? .transitions : .lifecycle)
         case .dialect: features.append(.idleUploads)
+        case .snapshot: features.append(.snapshots)
+        case .restoreSnapshot: features.append(.restores)
+        case .fork: features.append(.forks)
         case .deleteBucket: features.append(.bucketDeletion)
         case .configure: features.append(.settings)
         case .replication: features.append(.secondSite)

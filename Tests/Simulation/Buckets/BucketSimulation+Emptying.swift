@@ -1,5 +1,6 @@
 import DeviceLog
 import ErasureCoding
+import Proxy
 import Ring
 import StorageWire
 
@@ -12,14 +13,37 @@ extension BucketSimulation {
             BucketCall.modelledBucket, BucketCall.otherBucket, BucketCall.reportBucket, BucketCall.mirrorBucket,
             BucketCall.settingsBucket,
         ]
-        for bucket in buckets where cluster.calls.contains(where: { $0.bucket == bucket }) { try delete(bucket) }
-        var left: [String] = []
+        // A parent goes before its forks or after them.
+        let withBase =
+            cluster.calls.filter(\.isFork).map(\.bucket) + (cluster.source == nil ? [] : [BucketCall.servedBucket])
+        let all = withBase.isEmpty ? buckets : (buckets + withBase).shuffled(using: &world.random)
+        let used = all.filter { bucket in cluster.calls.contains { $0.bucket == bucket } }
+        if !clients.cuts.isEmpty {
+            for bucket in used { try deleteSnapshots(of: bucket) }
+            // A fork that was made without a snapshot has a hidden one.
+            if !cluster.calls.contains(where: { if case .fork(_, nil) = $0.action { true } else { false } }) {
+                try awaitRemoval("all snapshots are deleted") { KeptName.isOne($0) }
+            }
+        }
+        for bucket in used { try delete(bucket) }
+        try awaitRemoval("all is deleted") { _ in true }
+    }
+
+    private func deleteSnapshots(of bucket: String) throws {
+        for entry in try cluster.insist(on: BucketCall(.listSnapshots, in: bucket)).entries {
+            try cluster.insist(on: BucketCall(.deleteSnapshot(entry.key), in: bucket))
+        }
+    }
+
+    private func awaitRemoval(_ cause: String, of isGarbage: ([UInt8]) -> Bool) throws {
+        var left: [[UInt8]] = []
         for _ in 0..<40 {
-            left = try cluster.serving.flatMap(\.order).flatMap { try Self.leftovers(on: $0.log) }
+            left = try cluster.serving.flatMap(\.order).flatMap { try Self.leftovers(on: $0.log) }.filter(isGarbage)
             if left.isEmpty { return }
             world.run(until: world.now + 4 * Simulation.second)
         }
-        throw Failure(description: "after all is deleted, the devices still hold \(Set(left).sorted())")
+        let names = Set(left.map { String(decoding: $0, as: UTF8.self) }).sorted()
+        throw Failure(description: "after \(cause), the devices still hold \(names)")
     }
 
     /// A lifecycle rule may add a marker meanwhile, and a key can have several null versions.
@@ -40,8 +64,8 @@ extension BucketSimulation {
         throw Failure(description: "\(bucket) cannot be deleted; it last listed \(listed)")
     }
 
-    private static func leftovers(on log: DeviceLog) throws -> [String] {
-        var found = try log.contents(of: Fragment.space(of: 0)).map { _ in "a fragment" }
+    private static func leftovers(on log: DeviceLog) throws -> [[UInt8]] {
+        var found = try log.contents(of: Fragment.space(of: 0)).map { _ in Array("a fragment".utf8) }
         for policy: UInt8 in [0, 1] {
             for (hash, _) in try log.contents(of: policy) {
                 guard case .live(let stored) = try log.object(ObjectKey(policy: policy, hash: hash), mayBlock: true)
@@ -49,7 +73,7 @@ extension BucketSimulation {
                 let head = try? ObjectHead(decoding: stored.metadata)
                 // The store's own account has the names of buckets.
                 guard head?.account.first != UInt8(ascii: ".") else { continue }
-                found.append(head.map { String(decoding: $0.object, as: UTF8.self).debugDescription } ?? "a link")
+                found.append(head?.object ?? Array("a link".utf8))
             }
         }
         return found

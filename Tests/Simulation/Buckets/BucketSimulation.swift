@@ -7,7 +7,7 @@ package final class BucketSimulation: SeededRun {
     private let timeline: Timeline
     private let sites: SimulatedSites?
     private let followers: BucketFollowers
-    private let clients: BucketWorkload
+    let clients: BucketWorkload
     /// The features that have had an effect.
     package private(set) var usedFeatures: Set<BucketFeature> = []
 
@@ -64,18 +64,27 @@ package final class BucketSimulation: SeededRun {
             try cluster.settle()
             usedFeatures = Set(cluster.modelledCalls.flatMap(\.features))
             if cluster.calls.contains(where: { $0.features.contains(.settings) }) { usedFeatures.insert(.settings) }
+            if cluster.calls.contains(where: { $0.features.contains(.forks) }) { usedFeatures.insert(.forks) }
             let reads = Result {
                 if let sites { try awaitReplication(to: sites.far) }
-                try readAll()
+                try readCopies()
+                try readAll(BucketCall.modelledBucket)
+                try readHistories()
                 if clients.has(.settings) { try clients.readSettings() }
                 if clients.has(.idleUploads) { try awaitIdleUploads() }
                 try followers.check(clients.keys)
+                if let source = cluster.source { try endFill(from: source) }
+                try deleteSnapshotsInTurn()
             }
             usedFeatures.formUnion(cluster.used)
             // The model's violation says more than a read that fails because of it.
             try check()
             try reads.get()
-            if sites == nil, world.chance(0.3) { try deleteEverything() }
+            let hasHistories = !clients.cuts.isEmpty || clients.buckets.count > 1
+            // A bucket whose base is lost cannot be listed.
+            if sites == nil, world.chance(hasHistories ? 0.7 : 0.3), !hasHistories || cluster.historiesLost == nil {
+                try deleteEverything()
+            }
         } catch { throw error as? Failure ?? Failure(description: "\(error)") }
         return figures
     }
@@ -90,12 +99,13 @@ package final class BucketSimulation: SeededRun {
         try cluster.insist(on: BucketCall(.createBucket))
         if clients.usesOtherBucket { try cluster.insist(on: BucketCall(.createBucket, in: BucketCall.otherBucket)) }
         if clients.has(.settings) { try clients.createSettingsBucket() }
+        if let source = cluster.source { try serve(source) }
         try followers.connect()
         try sites?.connect()
     }
 
-    private func readAll() throws {
-        // A copy tells what its source was, whatever has become of that since.
+    /// A copy tells what its source was, whatever has become of that since.
+    private func readCopies() throws {
         for copy in cluster.calls where copy.action == .get && copy.means == .copy && copy.status == 200 {
             let read = try cluster.insist(on: BucketCall(.get, copy.copyKey, in: BucketCall.otherBucket))
             guard let content = read.entries.first?.content else {
@@ -103,18 +113,24 @@ package final class BucketSimulation: SeededRun {
             }
             copy.entries = [.init(key: copy.key, content: content)]
         }
+    }
+
+    func readAll(_ bucket: String) throws {
         for api in [BucketCall.API.s3, .swift] {
-            try cluster.insist(on: BucketCall(.list, api: api))
-            for key in clients.keys { try cluster.insist(on: BucketCall(.get, key, api: api)) }
+            guard
+                try cluster.insist(on: BucketCall(.list, in: bucket, api: api)).status != 404
+                    || bucket == BucketCall.modelledBucket
+            else { return }
+            for key in clients.keys { try cluster.insist(on: BucketCall(.get, key, in: bucket, api: api)) }
         }
-        for entry in try cluster.insist(on: BucketCall(.listVersions)).entries where entry.content != nil {
-            try cluster.insist(on: BucketCall(.getVersion(entry.version ?? "null"), entry.key))
+        for entry in try cluster.insist(on: BucketCall(.listVersions, in: bucket)).entries where entry.content != nil {
+            try cluster.insist(on: BucketCall(.getVersion(entry.version ?? "null"), entry.key, in: bucket))
         }
     }
 
     /// Waits until the idle uploads are aborted, and asks for the others.
     private func awaitIdleUploads() throws {
-        let idle = cluster.hasKeptSettings ? model.idleUploads : []
+        let idle = cluster.hasKeptSettings ? model.model(of: BucketCall.modelledBucket).idleUploads : []
         for begin in cluster.modelledCalls where begin.action == .beginUpload {
             guard let id = begin.upload else { continue }
             try cluster.retry {
@@ -146,8 +162,8 @@ package final class BucketSimulation: SeededRun {
         }
         // Each site has its own rules, and a failed request may wait for the daily scan.
         guard cluster.hasKeptSettings, !clients.has(.lifecycle) else { return }
-        let unsure = calls.filter { $0.outcome == .unknown || $0.means == .symlink || $0.expiryDay != nil }.map(\.key)
-        for key in clients.keys where !unsure.contains(key) {
+        let unsure = calls.filter { $0.outcome == .unknown || $0.means == .symlink || $0.expiryDay != nil }
+        for key in clients.keys where !unsure.contains(where: { $0.key == key || $0.changes(key) }) {
             try cluster.retry {
                 let current = try [cluster, far].map {
                     try $0.insist(on: BucketCall(.get, key)).entries.first?.content ?? 0
@@ -183,13 +199,18 @@ package final class BucketSimulation: SeededRun {
         return BucketModel(calls: calls, days: cluster.days, disturbances: cluster.disturbances).violations() + settings
     }
 
-    private var model: BucketModel {
-        BucketModel(
-            calls: cluster.modelledCalls + repairedSettings, days: cluster.days, disturbances: cluster.disturbances)
+    /// Snapshots and bases are checked until a bucket's own table is lost.
+    private var model: SnapshotModel {
+        let end = cluster.historiesLost ?? .max
+        let calls = cluster.calls.filter { $0.began < end || $0.bucket == BucketCall.modelledBucket }
+        return SnapshotModel(
+            calls: calls + repairedSettings, days: cluster.days, disturbances: cluster.disturbances, end: end)
     }
 
     private func check() throws {
-        let violations = model.violations() + violationsOfSettings
+        let found = model.violations(in: clients.buckets) + violationsOfSettings
+        for limit in found where limit.kind == .drifted { timeline.add("known limit: \(limit)") }
+        let violations = found.filter { $0.kind != .drifted }
         for violation in violations { timeline.add("FAILURE: \(violation)") }
         if let worst = violations.first(where: { [.lockBroken, .lockErased].contains($0.kind) }) ?? violations.first {
             throw Failure(description: "\(worst)")

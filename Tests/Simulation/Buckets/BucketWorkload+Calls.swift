@@ -1,13 +1,16 @@
 /// Single requests.
 extension BucketWorkload {
     func someCall(_ key: String) -> BucketCall {
+        if !cuts.isEmpty, cluster.historiesLost == nil, world.chance(0.2) {
+            return someCall(key, toOneOf: cuts.compactMap(\.view))
+        }
         if !uploads.isEmpty, world.chance(0.3) {
             let (key, id, content, etag) = uploads[uploads.count - 1]
             if world.chance(0.15) { return BucketCall(.abort(upload: id), key) }
             uploads.removeLast()
             return BucketCall(.complete(content, someCondition(), upload: id, etag: etag), key)
         }
-        let versions = cluster.calls.filter { $0.key == key }.compactMap(\.version).suffix(3)
+        let versions = recentVersions(of: key)
         switch world.pick(0..<22) {
         case 0 where has(.copies): return BucketCall(.get, key, by: .copy)
         case 0...2: return BucketCall(.get, key, api: someAPI())
@@ -31,6 +34,14 @@ extension BucketWorkload {
             return BucketCall(.restore(world.pick(versions.filter { $0 != "null" })), key, api: .swift)
         default: return write(key)
         }
+    }
+
+    /// A bucket with a base has versions that none of its clients wrote.
+    private func recentVersions(of key: String) -> [String] {
+        let calls = cluster.calls.filter { $0.bucket == bucket }
+        let listing = bucket == BucketCall.modelledBucket ? nil : calls.last { $0.action == .listVersions }
+        let listed = listing?.entries.filter { $0.key == key }.compactMap(\.version) ?? []
+        return listed + calls.filter { $0.key == key }.compactMap(\.version).suffix(3)
     }
 
     private func deletion(of id: String, _ key: String) -> BucketCall {

@@ -14,13 +14,19 @@ final class BucketWorkload {
     var sources: [BucketCall.Content] = []
     /// Whether the clients believe that the bucket has object lock.
     private(set) var hasLock = false
+    /// Where the requests go that name no bucket.
+    private(set) var bucket = BucketCall.modelledBucket
+    /// Those that the model judges: the first, and all that were created with a base.
+    var buckets = [BucketCall.modelledBucket]
+    /// The requests for snapshots.
+    var cuts: [BucketCall] = []
 
     init(_ world: World, _ cluster: BucketCluster, far: BucketCluster?, _ features: Set<BucketFeature>) {
         self.world = world
         self.cluster = cluster
         self.far = far
         self.features = features
-        keys = Array(["a", "b", "c", "d"].prefix(world.pick(1...4)))
+        keys = Array(BucketCall.keys.prefix(world.pick(1...4)))
         maxRivals = world.pick(1...3)
     }
 
@@ -35,7 +41,7 @@ final class BucketWorkload {
         if has(.lostListings) { try plan(for: .lostListings) }
     }
 
-    private func plan(for feature: BucketFeature?) throws {
+    func plan(for feature: BucketFeature?) throws {
         switch feature {
         case .versioning where world.chance(0.5): try undo()
         case .versioning: try step(BucketCall(.versioning(isOn: true)))
@@ -45,6 +51,10 @@ final class BucketWorkload {
         case .locks: try protect()
         case .multipart: try upload()
         case .idleUploads: try idle()
+        case .snapshots: try useSnapshots()
+        case .restores: try restore()
+        case .forks: try useForks()
+        case .foreignBase: try useForeignBase()
         case .bucketDeletion: try recreateBucket()
         case .lifecycle: try changeRule()
         case .transitions: try transition()
@@ -60,6 +70,21 @@ final class BucketWorkload {
     func has(_ feature: BucketFeature) -> Bool { features.contains(feature) }
 
     var usesOtherBucket: Bool { !features.isDisjoint(with: [.copies, .largeObjects, .symlinks]) }
+
+    /// Carries out plans in another bucket.
+    func within(_ other: String, _ plans: () throws -> Void) throws {
+        guard other != bucket else { return try plans() }
+        let before = (bucket, uploads, hasLock)
+        (bucket, uploads, hasLock) = (other, [], false)
+        defer { (bucket, uploads, hasLock) = before }
+        try plans()
+    }
+
+    /// Directs a request that names no bucket to the present one.
+    func aim(_ call: BucketCall) -> BucketCall {
+        if call.bucket == BucketCall.modelledBucket { call.bucket = bucket }
+        return call
+    }
 
     /// Sends a request among rivals, and waits for all but the slow rivals.
     ///
@@ -83,7 +108,7 @@ final class BucketWorkload {
             } else {
                 awaited.append(next)
             }
-            cluster.send(next, delivery)
+            cluster.send(aim(next), delivery)
         }
         if has(.crashes), world.chance(risk) { cluster.crash(after: world.microseconds(0...30_000)) }
         if has(.linkFaults), world.chance(risk) { cluster.breakLinks(after: world.microseconds(0...30_000)) }
@@ -94,9 +119,9 @@ final class BucketWorkload {
     }
 
     /// Perhaps sends a request whose node is cut off or paused while it runs, and does not wait for its response.
-    private func interrupt(_ call: BucketCall, withinMicroseconds time: UInt64) {
+    func interrupt(_ call: BucketCall, withinMicroseconds time: UInt64) {
         guard has(.linkFaults), world.chance(0.5) else { return }
-        cluster.send(call, BucketCluster.Delivery(faultDelay: world.microseconds(0...time)))
+        cluster.send(aim(call), BucketCluster.Delivery(faultDelay: world.microseconds(0...time)))
         world.run(until: world.now + time * 1_000 + 1)
     }
 
@@ -111,7 +136,7 @@ final class BucketWorkload {
     // MARK: Plans
 
     /// Gives the workers time for a pass, perhaps on another day.
-    private func rest() throws {
+    func rest() throws {
         if !features.isDisjoint(with: [.lifecycle, .locks, .expiry, .transitions]), world.chance(0.6) {
             try skipDays()
         }
@@ -147,7 +172,7 @@ final class BucketWorkload {
         let key = world.pick(keys)
         if world.chance(0.4) {
             try step(BucketCall(.put(newContent(), nil, nil), key))
-            try cluster.alone(BucketCall(.delete, key))
+            try cluster.alone(aim(BucketCall(.delete, key)))
         }
         try step(BucketCall(.put(newContent(), nil, nil), key))
         let versions = try step(BucketCall(.listVersions)).entries.filter { $0.key == key }
@@ -184,7 +209,9 @@ final class BucketWorkload {
         guard let content = sources.popLast() else { return }
         let put = try step(BucketCall(.put(content, nil, nil), world.pick(keys), api: .swift, by: means))
         guard let id = put.version, id != "null",
-            try step(BucketCall(.retain(id, untilDay: BucketCall.lastDay), put.key), risk: 0.3).outcome == .done
+            try step(BucketCall(.retain(id, untilDay: BucketCall.lastDay), put.key), risk: 0.3).outcome == .done,
+            // A snapshot does not freeze the other bucket.
+            !cluster.calls.contains(where: { ($0.view != nil || $0.isFork) && !$0.precedes(put) })
         else { return }
         try cluster.alone(BucketCall(.delete, BucketCall.source(of: content), in: BucketCall.otherBucket))
     }
@@ -199,9 +226,10 @@ final class BucketWorkload {
     private func recreateBucket() throws {
         if has(.multipart) { try upload() }
         // Without rivals, or it would hardly ever be empty.
-        for entry in try cluster.alone(BucketCall(.listVersions)).entries {
-            try cluster.alone(BucketCall(.deleteVersion(entry.version ?? "null"), entry.key))
+        for entry in try cluster.alone(aim(BucketCall(.listVersions))).entries {
+            try cluster.alone(aim(BucketCall(.deleteVersion(entry.version ?? "null"), entry.key)))
         }
+        if !cuts.isEmpty, world.chance(0.7) { try deleteSnapshots() }
         interrupt(BucketCall(.put(newContent(), nil, nil), world.pick(keys)), withinMicroseconds: 500)
         let rival = someCall(world.pick(keys))
         let deletion = BucketCall(.deleteBucket, api: someAPI())
@@ -214,6 +242,8 @@ final class BucketWorkload {
         }
         for _ in 0..<3 {
             if try step(BucketCall(.createBucket, api: someAPI())).outcome == .done { break }
+            // A parent's name is taken until its forks are filled.
+            if buckets.count > 1 { world.run(until: world.now + 8 * Simulation.second) }
         }
     }
 

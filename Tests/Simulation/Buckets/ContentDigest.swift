@@ -8,7 +8,7 @@ enum ContentDigest {
 
     static func base64(of body: [UInt8]) -> [UInt8] { ByteText.base64(md5(body)) }
 
-    private static func md5(_ body: [UInt8]) -> [UInt8] {
+    static func md5(_ body: [UInt8]) -> [UInt8] {
         let digest = BodyDigest()
         digest.update(ByteBuffer(bytes: body))
         return digest.finish()

@@ -42,6 +42,14 @@ final class BucketCall: CustomStringConvertible {
         /// Without a value, it removes the setting.
         case configure(BucketSetting, BucketSetting.Value?)
         case show(BucketSetting)
+        /// No two snapshots of a run have the same name.
+        case snapshot(String)
+        case lockSnapshot(String, untilDay: Int)
+        case deleteSnapshot(String)
+        case restoreSnapshot(String, prefix: String)
+        case listSnapshots
+        /// Creates its bucket. Without a snapshot, it forks the parent as it is now.
+        case fork(of: String, snapshot: String?)
     }
 
     /// A variant of an action.
@@ -97,12 +105,13 @@ final class BucketCall: CustomStringConvertible {
     }
 
     static let modelledBucket = "bucket"
+    static let keys = ["a", "b", "c", "d"]
     /// What is `shown` of object lock or versioning when it is off.
     static let notEnabled = "not enabled"
 
     let action: Action
     let means: Means
-    let bucket: String
+    var bucket: String
     /// Empty if it is about the bucket.
     let key: String
     let api: API
@@ -120,7 +129,7 @@ final class BucketCall: CustomStringConvertible {
     var etag: String?
     var upload: String?
     var entries: [Entry] = []
-    /// The `BucketSetting.appearance` of what it has read.
+    /// The `BucketSetting.appearance` of what it has read, or the headers of an object in a snapshot.
     var shown: String?
 
     private let deleteCondition: Condition?
@@ -138,6 +147,32 @@ final class BucketCall: CustomStringConvertible {
         case .configure(let setting, _), .show(let setting): self.api = setting.api
         default: self.api = api
         }
+    }
+
+    /// With the same times and response, and without its condition.
+    func copy(as action: Action, _ key: String, by other: Means? = nil) -> BucketCall {
+        let copy = BucketCall(action, key, in: bucket, api: api, by: other ?? means)
+        (copy.number, copy.began, copy.ended) = (number, began, ended)
+        (copy.outcome, copy.status, copy.version, copy.entries) = (outcome, status, version, entries)
+        return copy
+    }
+
+    /// The name of the snapshot that it takes or deletes.
+    var snapshot: String? {
+        switch action {
+        case .snapshot(let name), .deleteSnapshot(let name): name
+        default: nil
+        }
+    }
+
+    /// The read-only bucket of that snapshot.
+    var view: String? { snapshot.map { "\(bucket)--at-\($0)" } }
+    var isToView: Bool { bucket.contains("--at-") }
+
+    /// Whether it may alter which versions a key has, or which is current.
+    func changes(_ key: String) -> Bool {
+        if case .restoreSnapshot(_, let prefix) = action { return key.hasPrefix(prefix) }
+        return key == self.key && (replacesCurrent || isRestore || deletedVersion != nil)
     }
 
     /// What it writes to its key.
@@ -164,7 +199,7 @@ final class BucketCall: CustomStringConvertible {
 
     var isRead: Bool {
         switch action {
-        case .get, .getVersion, .list, .listVersions, .listParts, .show: true
+        case .get, .getVersion, .list, .listVersions, .listParts, .listSnapshots, .show: true
         default: false
         }
     }
@@ -172,7 +207,10 @@ final class BucketCall: CustomStringConvertible {
     var isPart: Bool { if case .putPart = action { true } else { false } }
     var lock: Lock? { if case .put(_, _, let lock) = action { lock } else { nil } }
     var deletedVersion: String? { if case .deleteVersion(let id) = action { id } else { nil } }
-    var isRestore: Bool { if case .restore = action { true } else { false } }
+    var readVersion: String? { if case .getVersion(let id) = action { id } else { nil } }
+    var isRestore: Bool { if case .restore = action { true } else { restoresSnapshot } }
+    var restoresSnapshot: Bool { if case .restoreSnapshot = action { true } else { false } }
+    var isFork: Bool { if case .fork = action { true } else { false } }
     var isSettingChange: Bool { if case .configure = action { true } else { false } }
     var expiryDay: Int? { if case .expiring(let day) = means { day } else { nil } }
     var replacesCurrent: Bool { content != nil || action == .delete }

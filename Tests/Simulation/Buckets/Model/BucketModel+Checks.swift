@@ -3,7 +3,7 @@ struct Violation: CustomStringConvertible {
     enum Kind: String {
         case refusedWriteSeen = "a refused write is seen"
         case lost = "an acknowledged version is gone"
-        case lockBroken = "a locked version is gone"
+        case lockBroken = "a locked version or snapshot is gone"
         case hidden = "a key does not show its current version"
         case stale = "a replaced version is current"
         case revived = "a deleted version is back"
@@ -14,6 +14,13 @@ struct Violation: CustomStringConvertible {
         case bucketRevived = "a deleted bucket is there"
         case invented = "a response shows what nobody wrote"
         case uploadLost = "an open upload is gone"
+        case snapshotLost = "an acknowledged snapshot is gone"
+        case snapshotRevived = "a deleted snapshot is back"
+        case snapshotChanged = "a snapshot has changed"
+        case forkDiffers = "a fork differs from its snapshot"
+        case notRestored = "a restored key differs from its snapshot"
+        /// A known limit, which fails no run.
+        case drifted = "a failed write has changed a snapshot"
         case lockErased = "a bucket has lost its object lock"
         case settingLost = "an acknowledged setting is lost"
         case settingRefused = "a setting within its limit is refused"
@@ -101,6 +108,7 @@ extension BucketModel {
 
     private func checkPresent(_ write: BucketCall, _ read: BucketCall) -> Violation? {
         guard write.outcome != .refused else { return Violation(kind: .refusedWriteSeen, write: write, read: read) }
+        guard !mayBeRestored(write, before: read) else { return nil }
         let deletion = acknowledged(between: write, and: read).first {
             if let id = $0.deletedVersion { return id == write.version && isAbout(write, $0) }
             return $0.replacesCurrent && !mayHaveHappened(.versioning(isOn: true), before: $0)
@@ -111,7 +119,8 @@ extension BucketModel {
     private func checkID(of entry: BucketCall.Entry, _ write: BucketCall, _ read: BucketCall) -> Violation? {
         let isSame = write.version == nil || write.version == "null" || write.version == entry.version
         let isOnce = read.entries.count { $0.content == entry.content } == 1
-        return isSame && isOnce ? nil : Violation(kind: .renamed, write: write, read: read)
+        return isSame && isOnce || mayBeRestored(write, before: read)
+            ? nil : Violation(kind: .renamed, write: write, read: read)
     }
 
     /// Only a change of the object, or the deletion of what has replaced it, ends its expiry.
@@ -119,7 +128,7 @@ extension BucketModel {
         guard let day = write.expiryDay, start(ofDay: day) < read.began else { return nil }
         let isLifted = calls(between: write, and: read).contains { call in
             switch call.action {
-            case .metadata, .hold, .retain, .restore: true
+            case .metadata, .hold, .retain, .restore, .restoreSnapshot: true
             case .deleteVersion(let id):
                 id == "null" || !effective(on: write.key).contains { $0.version == id && $0.precedes(write) }
             default: false

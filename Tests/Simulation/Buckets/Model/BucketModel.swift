@@ -146,7 +146,14 @@ struct BucketModel {
     /// The earlier responses that have shown a write, in the order of their requests.
     func sightings(of write: BucketCall, before read: BucketCall) -> [BucketCall] {
         guard let content = write.content else { return [] }
-        return calls.filter { $0.precedes(read) && $0.entries.contains { $0.content == content } }
+        return calls.filter {
+            $0.precedes(read) && $0.entries.contains { $0.content == content } && !mayBeRestored(write, before: $0)
+        }
+    }
+
+    /// Whether a snapshot may have brought a write back, also as a new version with the same content.
+    func mayBeRestored(_ write: BucketCall, before read: BucketCall) -> Bool {
+        calls(between: write, and: read).contains(where: \.restoresSnapshot)
     }
 
     /// The acknowledged request whose lock forbids a removal.
@@ -175,6 +182,7 @@ struct BucketModel {
 
     /// Whether a request that names the version id of a write can mean no other write.
     func isAbout(_ write: BucketCall, _ call: BucketCall) -> Bool {
+        guard !mayBeRestored(write, before: call) else { return false }
         guard write.version == "null" else { return true }
         guard !mayUncoverOlderNull(write, before: call) else { return false }
         // While versioning is suspended, the Swift API leaves several null versions.
