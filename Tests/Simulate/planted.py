@@ -337,8 +337,8 @@ BUGS += [
     (
         "buckets, deletion: DeleteBucket closes nothing, and deletes every row that it lists",
         "Proxy/Gateway/Buckets/ContainerDeletion.swift",
-        "let head = try await listPending().head",
-        "if PLANTED { return try await delete(clearsUploads: true) }\nlet head = try await listPending().head",
+        "let (head, pending) = try await listPending()",
+        "if PLANTED { return try await delete(clearsUploads: true) }\nlet (head, pending) = try await listPending()",
         "Proxy/Gateway/Buckets/UploadRemains.swift",
         "endMarker: UploadName.end",
         "endMarker: PLANTED ? [] : UploadName.end",
