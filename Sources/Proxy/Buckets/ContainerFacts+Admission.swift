@@ -45,7 +45,9 @@ extension ContainerFacts: WriteAdmission {
     /// A bucket's generation is the deletion after which it was created.
     private func sameBucket(_ state: TableState) -> TableHead? {
         guard state.isLive, let current = state.head, current.start == head.start, current.policy == head.policy,
-            TransferMark(of: current) == nil, !current.isRetired
+            TransferMark(of: current) == nil,
+            // Only workers have the facts of a retired bucket.
+            !current.isRetired || head.isRetired
         else { return nil }
         // With an earlier release, a bucket could outlive its deletion because of an object.
         let hasOutlived = head.put <= head.deleted && current.deleted == head.deleted

@@ -47,10 +47,10 @@ import Testing
         }
 
         /// - Parameter isCreated: false for a creation that is interrupted.
-        func fork(_ name: String, at snapshot: String?, isCreated: Bool = true) async throws {
-            let parent = try await head()
+        func fork(_ name: String, of bucket: String = "c", at snapshot: String?, isCreated: Bool = true) async throws {
+            let parent = try await head(bucket)
             let items = try await cluster.run { loop in
-                try await BucketSnapshots(loop, cluster.container())
+                try await BucketSnapshots(loop, cluster.container(bucket))
                     .prepareFork(cluster.container(name), of: parent, snapshot: snapshot).items
             }
             if isCreated { try await create(name, items: items) }
@@ -83,7 +83,7 @@ import Testing
             return try await cluster.run { loop in
                 var present: [[UInt8]] = []
                 for name in found
-                where try await loop.replicas.storedRecord(at: cluster.target("", in: bucket).beside(name)) != nil {
+                where try await loop.records.newestHead(cluster.target("", in: bucket).beside(name)) != nil {
                     present.append(name)
                 }
                 return present.sorted { $0.lexicographicallyPrecedes($1) }
@@ -190,22 +190,29 @@ import Testing
         try await store.cluster.stop()
     }
 
-    @Test func aRetiredParentGoesAfterItsFork() async throws {
+    @Test func retiredParentsGoAfterTheirFork() async throws {
         let store = try await Store()
         await store.put("a", "1")
         try await store.fork("f", at: nil)
-        #expect(await store.cluster.delete("a").isStored)
-        try await store.cluster.run { loop in
-            _ = try await BucketSnapshots(loop, store.cluster.container()).amend { catalog, _ in
-                catalog.isRetired = true
-                catalog.snapshots[0].isReleased = true
+        try await store.fork("g", of: "f", at: nil)
+        for bucket in ["c", "f"] {
+            #expect(await store.cluster.delete("a", in: bucket).isStored)
+            try await store.cluster.run { loop in
+                _ = try await BucketSnapshots(loop, store.cluster.container(bucket)).amend { catalog, _ in
+                    catalog.isRetired = true
+                    catalog.snapshots[0].isReleased = true
+                }
             }
         }
-        for _ in 0..<2 { #expect(try await store.cluster.tendSnapshots() == []) }
-        #expect(await store.cluster.isThere() == false)
-        #expect(try await store.stored() == [])
-        #expect(try await store.contents("f") == ["a": "1"])
-        #expect(try await store.stored("f") == ["a".bytes])
+        // The errors of a fill whose parent is detached meanwhile end by themselves.
+        for _ in 0..<3 { try await store.cluster.tendSnapshots() }
+        #expect(try await store.cluster.tendSnapshots() == [])
+        for bucket in ["c", "f"] {
+            #expect(await store.cluster.isThere(bucket) == false)
+            #expect(try await store.stored(bucket) == [])
+        }
+        #expect(try await store.contents("g") == ["a": "1"])
+        #expect(try await store.stored("g") == ["a".bytes])
         try await store.cluster.stop()
     }
 

@@ -76,17 +76,11 @@ extension TableHead {
 
 extension Replicas {
     func catalogCopy(at place: ObjectTarget) async throws(OperationError) -> CatalogCopy? {
-        try await storedRecord(at: place).map { CatalogCopy(record: $0.head) }
-    }
-
-    /// The newest record that any replica has, with its label, and even if it is a whiteout.
-    func storedRecord(at place: ObjectTarget) async throws(OperationError) -> (head: ObjectHead, timestamp: Timestamp)?
-    {
         guard let reply = try await read(place, .head, newest: true).reply else { return nil }
         guard let head = try? ObjectHead(decoding: reply.head) else {
-            throw OperationError(StorageFailure(.corrupt, "the head of an object is invalid"))
+            throw OperationError(StorageFailure(.corrupt, "the copy of a list of snapshots is invalid"))
         }
-        return (head, reply.timestamp)
+        return CatalogCopy(record: head)
     }
 }
 

@@ -106,7 +106,7 @@ final class BucketRebuild {
             }
         }
         for object in objects { learn(from: object, policy: policy) }
-        try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.timestamp) })
+        try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.reply.timestamp) })
     }
 
     /// Leaves out the objects of an earlier bucket that had another storage policy.
@@ -137,7 +137,7 @@ final class BucketRebuild {
                 cluster: loop.cluster, policy: policy, account: name.account, container: name.container, object: object)
             guard let target else { return .failure(StorageFailure(.noDevice, "no such policy")) }
             do throws(OperationError) {
-                let record = try await loop.replicas.storedRecord(at: target)
+                let record = try await loop.records.newestHead(target)
                 return .success(record.map { ObjectScan.Object(head: $0.head, timestamp: $0.timestamp) })
             } catch {
                 guard let failure = error.failure, failure.reason == .corrupt else { throw error }
