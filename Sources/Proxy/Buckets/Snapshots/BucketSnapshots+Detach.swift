@@ -62,7 +62,7 @@ extension BucketSnapshots {
         guard head.base != .filled, !head.isFork(of: snapshot, in: parent) else { return false }
         let place = ContainerFacts(of: table.hash, head: head).target(CatalogCopy.name, in: loop.cluster)
         guard let place else { throw OperationError(.unknownPolicy) }
-        return try await loop.replicas.catalogCopy(at: place)?.isMissing(from: head) != true
+        return try await CatalogCopy.find(at: place, loop)?.isMissing(from: head) != true
     }
 }
 
@@ -74,9 +74,9 @@ extension TableHead {
     }
 }
 
-extension Replicas {
-    func catalogCopy(at place: ObjectTarget) async throws(OperationError) -> CatalogCopy? {
-        guard let reply = try await read(place, .head, newest: true).reply else { return nil }
+extension CatalogCopy {
+    static func find(at place: ObjectTarget, _ loop: ProxyLoop) async throws(OperationError) -> CatalogCopy? {
+        guard let reply = try await loop.replicas.read(place, .head, newest: true).reply else { return nil }
         guard let head = try? ObjectHead(decoding: reply.head) else {
             throw OperationError(StorageFailure(.corrupt, "the copy of a list of snapshots is invalid"))
         }

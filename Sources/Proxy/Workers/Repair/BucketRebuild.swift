@@ -63,7 +63,7 @@ final class BucketRebuild {
                 cluster: loop.cluster, policy: policy, account: name.account, container: name.container,
                 object: CatalogCopy.name)
             guard let place else { return nil }
-            return try await loop.replicas.catalogCopy(at: place)
+            return try await CatalogCopy.find(at: place, loop)
         }
         return copies.compactMap(\.self).first { copy in head.map(copy.isMissing) ?? true }
     }
@@ -106,7 +106,7 @@ final class BucketRebuild {
             }
         }
         for object in objects { learn(from: object, policy: policy) }
-        try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.reply.timestamp) })
+        try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.timestamp) })
     }
 
     /// Leaves out the objects of an earlier bucket that had another storage policy.
@@ -138,7 +138,7 @@ final class BucketRebuild {
             guard let target else { return .failure(StorageFailure(.noDevice, "no such policy")) }
             do throws(OperationError) {
                 let record = try await loop.records.newestHead(target)
-                return .success(record.map { ObjectScan.Object(head: $0.head, timestamp: $0.timestamp) })
+                return .success(record.map { ObjectScan.Object(head: $0.head, timestamp: $0.reply.timestamp) })
             } catch {
                 guard let failure = error.failure, failure.reason == .corrupt else { throw error }
                 return .failure(failure)

@@ -78,7 +78,8 @@ package final class SnapshotWorker: @unchecked Sendable {
             guard try await copyCatalog(of: head, bucket, &upkeep) else { return }
         }
         await walk.runSchedules(of: bucket, state)
-        if head.isRetired, head.snapshots.snapshots.isEmpty { return try await delete(retired: head, bucket) }
+        // It is unlisted only after a majority has accepted its retirement.
+        if head.isUnlisted, head.snapshots.snapshots.isEmpty { return try await delete(retired: head, bucket) }
         try await sweepIfDue(bucket, head, change: (state.lastChange, state.rows), &upkeep)
         try await checkLimit(of: head, bucket)
         try await checkParent(of: head, bucket, &upkeep)
@@ -191,7 +192,8 @@ package final class SnapshotWorker: @unchecked Sendable {
         // One round deletes the rows, and one finds none. The third is for what was written meanwhile.
         while rounds < 3, !walk.isStopped {
             walk.refreshCluster()
-            switch try await purge.empty(row, after: marker, if: { $0.isRetired && $0.generation == head.generation }) {
+            switch try await purge.empty(row, after: marker, if: { $0.isUnlisted && $0.generation == head.generation })
+            {
             case .more(let next): marker = next
             case .locked(let lock): throw OperationError(StorageFailure(.refused, "a \(lock.subject) is locked"))
             case .end: return
@@ -210,7 +212,7 @@ extension ContainerWalk {
         guard let place = facts.target(CatalogCopy.name, in: loop.cluster)?.forDeletion else {
             throw OperationError(.unknownPolicy)
         }
-        let stored = try await loop.replicas.catalogCopy(at: place)
+        let stored = try await CatalogCopy.find(at: place, loop)
         guard !facts.snapshots.isUnreadable, stored?.isMissing(from: head) != true else {
             note(lasting: SnapshotWorker.lostCatalogProblem + bucket.path)
             rest(bucket, until: 0)
