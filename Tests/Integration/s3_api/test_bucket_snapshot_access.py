@@ -257,7 +257,6 @@ class RightsTests(SnapshotTestCase):
             self.send("DELETE", "name=one", 403, by=key)
             self.send("POST", f"name=one&lock-until={in_days(2)[:10]}", 403, by=key)
             self.send("PUT", f"lock-until={in_days(2)[:10]}", 403, by=key)
-            self.send("PUT", "schedule=daily", 403, by=key)
             self.assertRefused("AccessDenied", self.fork, by=key)
         self.send("DELETE", "name=one", 403, by=self.connect_other())
         self.bucket.delete_bucket_policy()

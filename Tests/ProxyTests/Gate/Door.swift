@@ -131,7 +131,7 @@ struct Door: Sendable, CustomTestStringConvertible {
 // MARK: - All doors
 
 extension Door {
-    static let all = s3Buckets + s3Snapshots + s3Configurations + s3Objects + swiftDoors + signedDoors
+    static let all = s3Buckets + s3Snapshots + s3Schedules + s3Configurations + s3Objects + swiftDoors + signedDoors
 
     static let versioning = xml("VersioningConfiguration/Status", "Enabled")
     static let lock = xml("ObjectLockConfiguration/ObjectLockEnabled", "Enabled")
@@ -192,6 +192,15 @@ extension Door {
             "DELETE /main?snapshots&name=one", "GET /main?snapshot-diff&from=one",
             "POST /main?snapshot-restore&name=one",
         ].map { s3($0, after: [s3("PUT /main?snapshots&name=one")]) }
+
+    private static let s3Schedules: [Door] = {
+        let create = s3("PUT /main?snapshot-schedules&name=one&times=02%3A00&keep-last=1")
+        return [create]
+            + [
+                "GET /main?snapshot-schedules", "POST /main?snapshot-schedules&name=one&run=true",
+                "DELETE /main?snapshot-schedules&name=one",
+            ].map { s3($0, after: [create]) }
+    }()
 
     private static let s3Configurations: [Door] = [
         setting("/main?versioning", versioning, deletes: false),

@@ -103,7 +103,7 @@ import Throttling
             "test_a_deny_for_the_author_stops_lists_and_expiry", in: "s3_api/test_s3_inventory.py"),
         "AccountReaper": .unneeded(because: "It finishes deletions that the gate has admitted."),
         "UploadSweeper": .unneeded(because: "It finishes or cleans up after writes that the gate has admitted."),
-        "SnapshotWorker": .unneeded(because: "It frees what the deletions of snapshots and buckets have left."),
+        "SnapshotWorker": .unneeded(because: "It frees what deletions have left, and no policy may stop a schedule."),
         "FillWorker": .unneeded(because: "It copies into a bucket what that already shows."),
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
@@ -192,7 +192,8 @@ enum Guard: CaseIterable {
         case .deny:
             unless(!isForSignersAccount && !door.line.hasSuffix(" /"), "There is no bucket to have a policy.")
                 ?? unless(
-                    !["S3 GET bucket?snapshots", "S3 POST bucket?snapshot-restore"].contains(door.route),
+                    !["S3 GET bucket?snapshots", "S3 GET bucket?snapshot-schedules", "S3 POST bucket?snapshot-restore"]
+                        .contains(door.route),
                     "A new policy must not keep the owner from a restore.")
         case .readOnly: unless(door.isWrite, "It only reads.")
         case .byteQuota: unless(storesBytes, "It stores no bytes of an object.")
