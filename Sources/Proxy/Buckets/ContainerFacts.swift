@@ -197,7 +197,7 @@ extension TableHead {
             let given = head.metadata.filter {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
                     && ![BucketClosure.item, SnapshotSpace.item, FillProgress.item, ignored].contains($0.name)
-                    && !Self.historyItems.contains($0.name)
+                    && !Self.historyItems.contains($0.name) && $0.name != SnapshotSchedule.item
             }
             return Set(given.map { [$0.name, $0.value] })
         }
