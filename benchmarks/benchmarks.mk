@@ -101,6 +101,12 @@ bench-migration: release
 	scripts/install-dependencies ci
 	.venv/bin/python benchmarks/Migration/drives.py $(ARGS)
 
+# Snapshots, forks and the start on MinIO's drives. `make bench-snapshots ARGS="--scale 0.02"`.
+.PHONY: bench-snapshots
+bench-snapshots: release
+	scripts/install-dependencies ci
+	.venv/bin/python benchmarks/Snapshots/bench.py $(ARGS)
+
 # CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
 bench-compression: release
 	python3 benchmarks/Compression/bench.py $(ARGS)

@@ -124,6 +124,10 @@ class HowToTests(unittest.TestCase):
         self.start()
         self.assertIn("hello\n", self.follow("object-commands.md"))
 
+    def test_bucket_snapshots(self):
+        self.start()
+        self.assertIn("first\ndeleted   2030/plan.txt\n", self.follow("bucket-snapshots.md"))
+
     def test_audit_log(self):
         self.start_and_sign_in()
         printed = self.follow("audit-log.md")
