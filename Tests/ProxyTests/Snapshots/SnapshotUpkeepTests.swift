@@ -190,6 +190,22 @@ import Testing
         try await store.cluster.stop()
     }
 
+    @Test func aDeletionAfterTheDetachHoldsForAProxyThatStillKnowsTheBase() async throws {
+        let store = try await Store()
+        await store.put("a", "1")
+        try await store.fork("f", at: nil)
+        let (table, before) = (store.cluster.container("f"), try await store.head("f"))
+        let isFound = try await store.cluster.run { loop in
+            let stale = ContainerFacts(of: table.hash, head: before).target("a".bytes, in: loop.cluster)!
+            try await loop.records.fill(stale)
+            try await loop.replicas.update(table, metadata: [BucketBase.filled.header])
+            try await loop.records.discard(stale)
+            return try await loop.records.find(stale) != nil
+        }
+        #expect(!isFound)
+        try await store.cluster.stop()
+    }
+
     @Test func retiredParentsGoAfterTheirFork() async throws {
         let store = try await Store()
         await store.put("a", "1")

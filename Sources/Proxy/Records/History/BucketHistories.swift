@@ -58,12 +58,14 @@ struct BucketHistories {
     // MARK: For reads
 
     /// `nil` if the target's base and snapshot were still those of its bucket less than a lease ago.
-    func ifOutdated(_ target: ObjectTarget) async throws(OperationError) -> ObjectTarget? {
+    func ifOutdated(_ target: ObjectTarget, readsHead: Bool = false) async throws(OperationError) -> ObjectTarget? {
         let (base, view) = (target.history?.base, target.history?.view)
         func hasView(_ bucket: KnownBucket) -> Bool {
             view.map { bucket.history?.catalog.snapshot(number: $0.number)?.time == $0.time } ?? true
         }
-        let bucket = try await read(table(target.account, target.container)) { $0.history?.base == base && hasView($0) }
+        let bucket = try await read(table(target.account, target.container)) {
+            !readsHead && $0.history?.base == base && hasView($0)
+        }
         guard hasView(bucket) else { throw Self.gone }
         return bucket.history?.base == base ? nil : target.with(history: bucket.history?.viewing(view))
     }
@@ -97,7 +99,7 @@ struct BucketHistories {
     {
         let now = loop.eventLoop.now
         if let known = loop.knownBuckets[table.hash], now < known.expires, accepts(known) { return known }
-        let state = try await loop.replicas.read(table)
+        let state = try await BucketClosure(loop, table).read()
         let head = state.isLive ? state.head : nil
         let bucket = KnownBucket(
             generation: head?.generation, history: head.flatMap { BucketHistory(of: $0) },

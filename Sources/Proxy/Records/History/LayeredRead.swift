@@ -29,7 +29,9 @@ struct LayeredRead {
                 try await behind(live, at: target)
             })
             // Whiteouts and kept records are removed only a lease after the head has ceased to need them.
-            guard let changed = try await loop.histories.ifOutdated(target) else {
+            // But a deletion leaves a tombstone as soon as the base is detached.
+            let mayBeDetached = live.stored == nil && live.deletion != .never && (try? found.get())?.isInherited == true
+            guard let changed = try await loop.histories.ifOutdated(target, readsHead: mayBeDetached) else {
                 return try found.get().map { frozen($0, at: view) } ?? (view == nil ? live : .nothing)
             }
             target = changed
