@@ -117,7 +117,7 @@ package struct MigrationReport {
             isDryRun ? ("to copy", "to update", "to delete", "to write") : ("copied", "updated", "deleted", "written")
         let served = filling.map { names in
             names.isEmpty
-                ? "No bucket needs the source any more."
+                ? isSuccess ? "No bucket needs the source any more." : "No bucket is served from the source."
                 : "Keep the source as it is: the store serves \(names.abridged) from it, and is copying the objects."
         }
         return [

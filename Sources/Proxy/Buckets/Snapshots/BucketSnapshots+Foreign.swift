@@ -25,7 +25,7 @@ extension BucketSnapshots {
 
     /// Writers that do not know of the base are refused by the fence, and so leave their whiteouts too.
     private func fenceEmptyBucket() async throws(OperationError) -> UInt64 {
-        let page = try await loop.replicas.page(table, after: [], limit: 1)
+        let page = try await loop.replicas.page(table, after: UploadName.end, limit: 1)
         guard page.state.isLive, let head = page.state.head else { throw OperationError(.notFound) }
         try await requireSupport(head, .restore)
         guard page.rows.isEmpty, head.snapshots.visible.isEmpty else {

@@ -6,7 +6,7 @@ extension ForeignBase {
     ///
     /// - Parameter policy: of the bucket, which its rows name.
     func rows(_ query: ListTable, policy: UInt8 = 0) async throws(OperationError) -> ForeignRows {
-        var scan = ForeignScan(query, policy: policy)
+        var scan = ForeignScan(query, policy: policy, now: loop.timestamps.wallTicks())
         // All versions of one key, as a deletion or a write asks for them.
         if let key = scan.onlyKey {
             if let found = try await history(of: key), found.keepsVersions { try scan.add(versionsOf: found.key) }
@@ -26,14 +26,19 @@ private struct ForeignScan: Sendable {
     private(set) var rows = ForeignRows(entries: [], next: nil)
     private let query: ListTable
     private let policy: UInt8
+    /// Stands for the versions of a key that cannot be read. It is of this hour, so no lifecycle rule expires it.
+    private let unknown: ForeignVersion
     private var scanned = 0
 
     /// Keys that one page looks at, such as deleted ones.
     private static let maxScanned = 20_000
 
-    init(_ query: ListTable, policy: UInt8) {
+    init(_ query: ListTable, policy: UInt8, now: UInt64) {
         self.query = query
         self.policy = policy
+        unknown = ForeignVersion(
+            id: VersionID(Timestamp(ticks: now - now % (3600 * SwiftTimestamp.ticksPerSecond))), isDeleteMarker: false,
+            size: 0, etag: ByteText.hex(ForeignLayout.unknownETag), handle: 0)
     }
 
     var onlyKey: [UInt8]? {
@@ -43,7 +48,7 @@ private struct ForeignScan: Sendable {
 
     mutating func add(versionsOf key: ForeignKey) throws(OperationError) {
         if let failure = key.failure { throw ForeignBase.error(about: key.name, ForeignProblem(failure)) }
-        for row in Self.rows(of: key, true, listsVersions: true, policy) where rows.next == nil { _ = add(row) }
+        for row in listed(key, true, listsVersions: true) where rows.next == nil { _ = add(row) }
     }
 
     mutating func walk(_ source: any ForeignSource, listsVersions: Bool) throws {
@@ -65,7 +70,7 @@ private struct ForeignScan: Sendable {
                 guard subdirectory(of: lead + key.name) != nil else { throw ForeignProblem(failure) }
             }
             guard key.name.starts(with: prefix), !isPastEnd(lead + key.name) else { return }
-            for row in Self.rows(of: key, source.keepsVersions, listsVersions: listsVersions, policy) {
+            for row in listed(key, source.keepsVersions, listsVersions: listsVersions) {
                 guard rows.next == nil else { return }
                 guard let folder = add(row), !folder.dropFirst(lead.count).contains(0) else { continue }
                 // No key has this byte.
@@ -112,13 +117,8 @@ private struct ForeignScan: Sendable {
     }
 
     /// A key that cannot be read is listed as empty, because a client would take its absence for a deletion.
-    private static func rows(of key: ForeignKey, _ keepsVersions: Bool, listsVersions: Bool, _ policy: UInt8)
-        -> [TableRow]
-    {
+    private func listed(_ key: ForeignKey, _ keepsVersions: Bool, listsVersions: Bool) -> [TableRow] {
         guard key.isStorable else { return [] }
-        let unknown = ForeignVersion(
-            id: VersionID(Timestamp(ticks: SwiftTimestamp.ticksPerSecond)), isDeleteMarker: false, size: 0,
-            etag: ByteText.hex(ForeignLayout.unknownETag), handle: 0)
         let versions = key.failure == nil ? key.versions : [unknown]
         let layouts = versions.lazy.map { ForeignLayout(key: key.name, version: $0, keepsVersions: keepsVersions) }
         if listsVersions { return layouts.map { $0.row(policy: policy) } }
