@@ -50,7 +50,7 @@ extension ForeignBase {
         try await call(about: nil) { try $0.requireUnchanged() }
     }
 
-    /// Newest first, and nothing after a failure of the current version, so that an older one never takes its place.
+    /// A key whose current version fails gets no pointer, so that an older one never takes its place.
     private func fill(
         _ entry: ForeignCache.Entry, beside place: ObjectTarget,
         _ copy: (ObjectTarget) async throws(OperationError) -> Void
@@ -71,7 +71,6 @@ extension ForeignBase {
             } catch {
                 guard let failure = error.failure, failure.reason == .corrupt, error.text != nil else { throw error }
                 failures.append(failure.detail)
-                if index == 0 { break }
             }
         }
         return failures
