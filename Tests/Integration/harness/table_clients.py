@@ -1,4 +1,4 @@
-"""Writes or checks a table of Delta Lake or Iceberg. It runs in .build/tables: `table_clients.py KIND BUCKET [COMMITS]`.
+"""Checks and extends a table of Delta Lake or Iceberg, in .build/tables: `table_clients.py KIND BUCKET [COMMITS]`.
 
 Each commit adds the next batch of numbers. It prints the number of batches at its start and after each commit.
 """
