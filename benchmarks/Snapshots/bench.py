@@ -111,7 +111,9 @@ class Store:
             count,
             0,
         ]
-        if "@@complete" not in (output := subprocess.run(map(str, command), capture_output=True, text=True).stdout):
+        if "@@complete" not in (
+            output := subprocess.run([str(word) for word in command], capture_output=True, text=True).stdout
+        ):
             sys.exit(f"cannot fill {bucket}: {output}")
 
     def records(self) -> int:
@@ -288,15 +290,9 @@ def main() -> None:
             starting(stack, max(1, count // 10))
     if options.previous:
         print("\nWithout snapshots, against the earlier program. The target is 1.02.\n", flush=True)
-        command = [
-            sys.executable,
-            BENCHMARKS / "S3Peers/previous.py",
-            "--program",
-            BINARY,
-            "--previous",
-            options.previous,
-        ]
-        subprocess.run([*command, *(["--rounds", "5", "--seconds", "1"] if options.scale < 1 else [])], check=True)
+        command = [sys.executable, str(BENCHMARKS / "S3Peers/previous.py"), f"--program={BINARY}"]
+        shorter = ["--rounds=5", "--seconds=1"] if options.scale < 1 else []
+        subprocess.run([*command, f"--previous={options.previous}", *shorter], check=True)
 
 
 if __name__ == "__main__":

@@ -143,21 +143,23 @@ package final class AlertService: Sendable {
         if reports.contains(where: { $0?.sender ?? own < own }) {
             standBy()
         } else {
-            let views = try NodeView.all(map, ClusterClient(client: nodes, node: address))
+            let cluster = ClusterClient(client: nodes, node: address)
+            let views = try NodeView.all(map, cluster)
             let others = zip(map.nodes, reports).filter { $0.number != own && $1 != nil }.map(\.0)
             let losses = try LossHealth(calls, nodes: views, data: directory.path).findings()
-            try notify(of: observe(map, views, reports, losses: losses), helpedBy: others, calls)
+            let snapshots = SnapshotHealth.findings(try cluster.workers(map))
+            try notify(of: observe(map, views, reports, shared: losses + snapshots), helpedBy: others, calls)
         }
         guard !copies.isEmpty || store.state.digest != poll.digest else { return }
         _ = try calls.ask(all: map.nodes, AlertCalls.merge, store.state)
     }
 
     private func observe(
-        _ map: ClusterMap, _ views: [NodeView], _ reports: [AlertCalls.Report?], losses: [Finding]
+        _ map: ClusterMap, _ views: [NodeView], _ reports: [AlertCalls.Report?], shared: [Finding]
     ) -> Observation {
         let cluster = ClusterHealth(map: map, nodes: views, data: directory.path)
         var observation = Observation()
-        observation.add(cluster.sharedFindings + losses + store.state.findings, from: .init(part: .cluster))
+        observation.add(cluster.sharedFindings + shared + store.state.findings, from: .init(part: .cluster))
         observation.add(replication.latest(), from: .init(part: .replication))
         for (view, report) in zip(views, reports) {
             observation.add(

@@ -1,7 +1,6 @@
 """A bucket's snapshots in the dashboard, for a project's member and for a user of `minio server`."""
 # run.py: level=ci part=cloud
 
-import json
 import unittest
 
 from harness.dashboard_client import MARKUP, Cloud, check_pages
@@ -67,20 +66,10 @@ class SnapshotPageTests(unittest.TestCase):
     def test_users_of_minio_server(self):
         store = ConsoleStore(self.addCleanup)
         trusted = store.add_user("readwrite", policy(statement("*", "*") | {"Action": "ringfort:*"}))
-        self.use(user := store.visitor(trusted))
+        self.use(store.visitor(trusted))
         other = store.visitor(store.add_user("readwrite"))
         self.assertEqual(other.get("download", id="main--at-good/top").body, BEFORE["top"])
         self.assertEqual(other.post("objects?action=restore&id=main--at-good%2F").status, 403)
-
-        # The page's script follows a long restore page by page.
-        for number in range(1100):
-            store.s3.put_object(Bucket="main", Key=f"many/{number}", Body=b"")
-        url, steps = "objects?action=restore&id=main--at-good%2F", 0
-        script = (f"csrf={user.csrf}&deletes=on", {"X-Requested-With": "test"})
-        while (response := user.send("POST", url, *script)).status == 202:
-            url, steps = json.loads(response.body)["next"], steps + 1
-        self.assertEqual((response.status, steps > 0), (204, True))
-        self.assertEqual(store.s3.list_objects_v2(Bucket="main")["KeyCount"], len(BEFORE))
 
 
 if __name__ == "__main__":

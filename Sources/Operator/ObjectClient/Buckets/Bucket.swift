@@ -33,7 +33,7 @@ package struct Bucket {
         try create(in: client.endpoint.region, headers: lock + (dialect.map { [$0.header] } ?? []))
     }
 
-    func create(in region: String, headers: [HTTPField]) throws {
+    func create(in region: String, headers: [HTTPField], exceptAfter finalStatus: Int? = nil) throws {
         guard try S3Failure.ignoring(400, 403, 404, in: { try client.send(S3Request("HEAD", location)) }) == nil else {
             throw CommandError("the bucket \(name) already exists")
         }
@@ -43,7 +43,7 @@ package struct Bucket {
                 $0.add("LocationConstraint", Array(region.utf8))
             }
         }
-        try client.send(request)
+        _ = try client.retrying(exceptAfter: finalStatus) { try client.sendOnce(request) }
     }
 
     package func exists() throws -> Bool {
@@ -55,6 +55,10 @@ package struct Bucket {
         do { try client.send(S3Request("DELETE", location)) } catch let failure as S3Failure
             where failure.code == "BucketNotEmpty"
         {
+            if let snapshots = try? SnapshotClient(location, client).overview().snapshots, !snapshots.isEmpty {
+                let command = "ringfort bucket snapshot list \(Quoting.shell(name))"
+                throw CommandError("the bucket \(name) has snapshots. Delete them first. See: \(command)")
+            }
             let command = "ringfort rm -r --versions \(Quoting.shell(location.description))"
             throw CommandError("the bucket \(name) is not empty. To destroy all that it holds, run: \(command)")
         }

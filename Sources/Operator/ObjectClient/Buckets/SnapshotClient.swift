@@ -37,6 +37,9 @@ package struct SnapshotClient {
         package let size: Int64
     }
 
+    /// Of a taken name or a limit. Its code, `OperationAborted`, otherwise asks for another attempt.
+    private static let refusal = 409
+
     private let bucket: Bucket
     /// The `Overview` when this was made.
     package let document: JSONValue
@@ -70,7 +73,7 @@ package struct SnapshotClient {
     {
         var request = bucket.request(method, subresource)
         request.query.merge(parameters.compactMapValues { $0 }) { $1 }
-        let body = try bucket.client.send(request).body
+        let body = try bucket.client.retrying(exceptAfter: Self.refusal) { try bucket.client.sendOnce(request) }.body
         guard !body.isEmpty else { return .null }
         guard let document = try? JSONValue(parsing: body) else { throw S3Failure.malformed("expected JSON") }
         return document
@@ -95,7 +98,8 @@ package struct SnapshotClient {
         if let snapshot {
             headers.append(HTTPField("x-tigris-fork-source-bucket-snapshot", try self.snapshot(named: snapshot).name))
         }
-        try Bucket(name, bucket.client).create(in: bucket.client.endpoint.region, headers: headers)
+        try Bucket(name, bucket.client).create(
+            in: bucket.client.endpoint.region, headers: headers, exceptAfter: Self.refusal)
     }
 
     package static func isDenial(_ error: any Error) -> Bool { (error as? S3Failure)?.status == 403 }

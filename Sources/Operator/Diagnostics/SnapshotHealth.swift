@@ -1,11 +1,12 @@
-import Monitoring
+import LocalNode
+package import Monitoring
 import Proxy
-import StorageWire
+package import StorageWire
 
-/// What `ringfort doctor` says about buckets' snapshots, forks and fills.
-enum SnapshotHealth {
+/// What `ringfort doctor` and alerts say about buckets' snapshots, forks and fills.
+package enum SnapshotHealth {
     /// - Parameter workers: by node. Each reports one bucket of its last pass.
-    static func findings(_ workers: [String: [WorkerReport]]) -> [Finding] {
+    package static func findings(_ workers: [String: [WorkerReport]]) -> [Finding] {
         let errors = Set(workers.values.joined().map(\.lastError)).sorted()
         func subjects(_ prefix: String) -> [String] {
             errors.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
@@ -40,7 +41,7 @@ enum SnapshotHealth {
         // As for servers, it is a note: any user can cause it.
         let failed = subjects(SnapshotWorker.scheduleProblem).map { text -> Finding in
             .note(
-                "bucket-schedule-failed", "The last run of a bucket's schedule has failed: \(text)",
+                "schedule-failed", "The last run of a bucket's schedule has failed: \(text)",
                 fix:
                     "Older snapshots are kept. Remove the cause, then run `ringfort schedule run NAME --bucket BUCKET`."
             ).about([String(text.prefix { $0 != ":" })])
