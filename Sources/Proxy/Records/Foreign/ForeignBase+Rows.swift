@@ -7,6 +7,8 @@ extension ForeignBase {
     /// - Parameter policy: of the bucket, which its rows name.
     func rows(_ query: ListTable, policy: UInt8 = 0) async throws(OperationError) -> ForeignRows {
         var scan = ForeignScan(query, policy: policy, now: loop.timestamps.wallTicks())
+        // Uploads and backlogs are the bucket's own, and must not depend on the source.
+        guard !query.prefix.starts(with: [0, 0]), !scan.isPastEnd(UploadName.end) else { return scan.rows }
         // All versions of one key, as a deletion or a write asks for them.
         if let key = scan.onlyKey {
             if let found = try await history(of: key), found.keepsVersions { try scan.add(versionsOf: found.key) }
@@ -55,21 +57,20 @@ private struct ForeignScan: Sendable {
         // Versions lie between these names, and keys above them.
         let (lead, low): ([UInt8], [UInt8]) = listsVersions ? ([0], UploadName.end) : ([], [1])
         if listsVersions {
-            guard query.marker.lexicographicallyPrecedes(VersionName.end), query.prefix.first ?? 0 == 0,
-                !query.prefix.starts(with: [0, 0])
-            else { return }
+            guard query.marker.lexicographicallyPrecedes(VersionName.end), query.prefix.first ?? 0 == 0 else { return }
         }
         guard listsVersions || query.prefix.first != 0, !isPastEnd(low) else { return }
         let prefix = Self.key(in: query.prefix, listsVersions: listsVersions)
         let marker = Self.key(in: query.marker, listsVersions: listsVersions)
         var cursor = try source.keys(from: prefix.lexicographicallyPrecedes(marker) ? marker : prefix, under: prefix)
         while rows.next == nil, let key = try cursor.next() {
+            guard !isPastEnd(lead + key.name) else { return }
             if key.isFolder, let failure = key.failure {
                 guard key.name.starts(with: prefix) || prefix.starts(with: key.name) else { return }
                 // Its name may be all that is wanted.
                 guard subdirectory(of: lead + key.name) != nil else { throw ForeignProblem(failure) }
             }
-            guard key.name.starts(with: prefix), !isPastEnd(lead + key.name) else { return }
+            guard key.name.starts(with: prefix) else { return }
             for row in listed(key, source.keepsVersions, listsVersions: listsVersions) {
                 guard rows.next == nil else { return }
                 guard let folder = add(row), !folder.dropFirst(lead.count).contains(0) else { continue }
@@ -107,7 +108,7 @@ private struct ForeignScan: Sendable {
         return name.dropFirst(query.prefix.count).firstRange(of: query.delimiter).map { Array(name[..<$0.upperBound]) }
     }
 
-    private func isPastEnd(_ name: [UInt8]) -> Bool {
+    func isPastEnd(_ name: [UInt8]) -> Bool {
         !query.endMarker.isEmpty && !name.lexicographicallyPrecedes(query.endMarker)
     }
 
