@@ -221,6 +221,21 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aFillIsDatedAfterAnEarlierBucketOfItsName() async throws {
+        let cluster = try await Self.cluster()
+        #expect(await cluster.put("o", [1]).isStored)
+        let original = try #require(await cluster.shown("o"))
+        #expect(await cluster.create("f").isStored)
+        guard case .stored(let deleted) = await cluster.deleteContainer("f") else { throw OperationError.contended }
+        try await cluster.makeFork("f")
+        let place = try await cluster.place("o", in: "f")
+        #expect(try await cluster.run { try await $0.records.fill(place) })
+        let copy = try #require(await cluster.shown("o", in: "f"))
+        #expect(copy.changed > deleted.ticks)
+        #expect(copy.head.storedType.modified?.ticks == original.changed)
+        try await cluster.stop()
+    }
+
     @Test func aForkInheritsNeitherLocksNorGrants() async throws {
         let cluster = try await Self.cluster()
         let items = [S3Item.legalHold, S3Item.accessControlList, S3Item.tags].map {

@@ -116,7 +116,8 @@ struct BaseRecords {
     private func reserveAbsent(_ target: ObjectTarget, near time: Timestamp?) async throws(OperationError)
         -> Reservation
     {
-        if let time, try await !hasLaterRow(target, than: time) {
+        // A tombstone or a deleted row that an earlier bucket of this name has left would win over an older copy.
+        if let time, try await loop.histories.generation(of: target).ticks < time.ticks {
             for _ in 0..<Self.datedAttempts {
                 // Two copies must not have one timestamp, because their links differ. A key follows its version.
                 let unique = loop.timestamps.next()
@@ -131,17 +132,6 @@ struct BaseRecords {
             }
         }
         return try await loop.replicas.reserve(target, condition: { $0 == nil })
-    }
-
-    /// An earlier bucket of this name may have left a deleted row, which would hide an older one.
-    private func hasLaterRow(_ target: ObjectTarget, than time: Timestamp) async throws(OperationError) -> Bool {
-        guard try await loop.histories.generation(of: target).ticks >= time.ticks else { return false }
-        let table = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
-        var query = ListTable(table: table.address(0), limit: 1, prefix: target.object)
-        query.includesDeleted = true
-        return try await loop.replicas.page(table, query).rows.contains {
-            $0.name == target.object && $0.timestamp.ticks >= time.ticks
-        }
     }
 }
 
