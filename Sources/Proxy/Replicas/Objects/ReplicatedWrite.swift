@@ -193,11 +193,7 @@ package final class ReplicatedWrite {
 
     /// A minority of full devices is no reason to tell a client that the store is full, if trying again may succeed.
     private var failure: StorageFailure {
-        if let fence = fences.values.max() {
-            // Unless a majority has refused a conditional write, its repetition could find it and fail the condition.
-            guard shape.reserved != nil, fences.count * 2 <= shape.replicas else { return .closed(fence: fence) }
-            return StorageFailure(.busy, "a snapshot was taken during the write")
-        }
+        if let fence = fences.values.max() { return .closed(fence: fence) }
         let hasRoom = (shape.replicas - fullReplicas) * 2 > shape.replicas
         guard lastFailure.reason == .full, hasRoom, wasOneBusy || shape.omitsLiveReplica else { return lastFailure }
         return StorageFailure(.busy, "one replica is full, and another was slow")
