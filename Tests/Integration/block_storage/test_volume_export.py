@@ -264,8 +264,13 @@ class PostgreSQLTests(Exporting, unittest.TestCase):
         self.volumes = Volumes(store.start(), store.cloud_port)
         export = self.export(self.volumes.create())
         self.assertEqual(export.io("write -P 1 0 64k", "flush"), "")
-        peers = {name for name in export.open_files() if name.startswith("port ")}
-        self.assertTrue(peers, "it is connected to the store")
+        # It reaches its node through the data directory, and so needs no TCP at all.
+        self.assertEqual([name for name in export.open_files() if name.startswith("port ")], [])
+        (store.data / "storage.sock").unlink()
+        other = self.export(self.volumes.create())
+        self.assertEqual(other.io("write -P 1 0 64k", "flush"), "")
+        peers = {name for name in other.open_files() if name.startswith("port ")}
+        self.assertTrue(peers, "without that socket, it connects to the node's port")
         self.assertNotIn(f"port {server.port}", peers)
 
 
