@@ -231,7 +231,9 @@ extension TableState {
     ///
     /// - Parameter row: the container's row in its account.
     func deletionTime(listedAs row: TableRow) -> Timestamp {
-        let newest = max(head?.put ?? .never, head?.deleted ?? .never, lastChange)
+        // A later item would pass into the next container of this name, from a replica that misses its creation.
+        let items = head?.metadata.lazy.map(\.timestamp).max() ?? .never
+        let newest = max(head?.put ?? .never, head?.deleted ?? .never, lastChange, items)
         // `AccountReporter` may have reported the container with a timestamp that is one above the newest.
         return max(newest.next.next, row.timestamp.next)
     }

@@ -47,6 +47,18 @@ import Testing
         #expect(!catalog.isUnsettled && catalog.seesNothing)
     }
 
+    @Test func aRetiredBucketsCatalogEndsWithIt() {
+        var catalog = SnapshotCatalog()
+        catalog.isRetired = true
+        var outdated = head()
+        outdated.merge(.init(name: SnapshotCatalog.item, value: catalog.header.value, timestamp: Timestamp(ticks: 9)))
+        let row = TableRow(container: outdated, bytes: 0, count: 0, lastChange: .never)
+        var recreated = head()
+        recreated.begin(after: TableState(head: outdated, sums: [], lastChange: .never).deletionTime(listedAs: row))
+        recreated.merge(outdated)
+        #expect(outdated.isRetired && !recreated.isRetired)
+    }
+
     @Test func whatCannotBeDecodedKeepsEverythingAndHidesNothing() {
         let damaged = head(.init(name: SnapshotCatalog.item, value: [9]), .init(name: BucketBase.item, value: [9]))
         #expect(damaged.snapshots.isUnreadable && damaged.snapshots.sees(label: 0, until: 1))

@@ -104,8 +104,11 @@ package struct BucketSnapshots {
                 guard !catalog.isUnreadable else {
                     throw StorageFailure(.corrupt, "the bucket's list of snapshots can't be read")
                 }
+                let before = catalog
                 let items = try change(&catalog, head)
-                return items + [catalog.header]
+                // A worker may be deleting the bucket. A catalog that is newer than that could retire the next one.
+                let isFinal = head.isUnlisted && catalog.snapshots.isEmpty && catalog == before
+                return isFinal ? items : items + [catalog.header]
             }
         } catch {
             throw OperationError(wrapping: error)

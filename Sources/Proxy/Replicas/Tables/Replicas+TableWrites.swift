@@ -102,7 +102,8 @@ extension Replicas {
         while true {
             var isMissingSomewhere = false
             var attempted = Timestamp.never
-            let result = await write(to: table) { reply, _ in
+            // What `HeadAmendment` has written must end with the container, whichever clock has dated it.
+            let result = await write(to: table, above: head?.floor ?? .never) { reply, _ in
                 guard case .absent = reply else { return reply }
                 isMissingSomewhere = true
                 return .failed(StorageFailure(.busy, "a replica does not have the container"))
