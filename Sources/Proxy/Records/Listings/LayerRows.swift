@@ -17,8 +17,11 @@ struct LayerRows {
     struct Entry {
         let name: ArraySlice<UInt8>
         var role: Role
-        /// Empty for a subdirectory.
+        /// May be empty for a subdirectory.
         let encoded: ArraySlice<UInt8>
+
+        /// Unless a higher layer has its name.
+        var isListedAsEncoded: Bool { role == .shown || role == .subdirectory(isProven: true) && !encoded.isEmpty }
     }
 
     /// The last name or subdirectory of which all is known.
@@ -50,9 +53,9 @@ struct LayerRows {
         entries.append(Entry(name: name, role: role, encoded: encoded))
     }
 
-    mutating func add(subdirectory name: ArraySlice<UInt8>, isProven: Bool) {
-        if entries.last?.name != name {
-            entries.append(Entry(name: name, role: .subdirectory(isProven: isProven), encoded: []))
+    mutating func add(subdirectory name: ArraySlice<UInt8>, isProven: Bool, encoded: ArraySlice<UInt8> = []) {
+        if isCollapsed && !encoded.isEmpty || entries.last?.name != name {
+            entries.append(Entry(name: name, role: .subdirectory(isProven: isProven), encoded: encoded))
         } else if isProven {
             entries[entries.count - 1].role = .subdirectory(isProven: true)
         }

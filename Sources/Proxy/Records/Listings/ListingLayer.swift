@@ -72,7 +72,7 @@ struct ListingLayer {
         let isNewer = if case .unchanged(let snapshot) = kind { label?.epoch ?? 0 > snapshot } else { false }
         guard span.timestamp != nil else {
             let isProven = kind == .foreign || label?.isWhiteout == false && !isNewer
-            return rows.add(subdirectory: bytes[span.name], isProven: isProven)
+            return rows.add(subdirectory: bytes[span.name], isProven: isProven, encoded: bytes[span.bytes])
         }
         guard !isNewer else { return }
         let role: LayerRows.Role =

@@ -13,13 +13,13 @@ struct ListingOverlay {
 
     private struct Cursor {
         let depth: Int
-        /// `nil` when the layer has to be read.
-        var rows: LayerRows?
+        var entries: [LayerRows.Entry] = []
         var next = 0
+        var bound: LayerRows.Bound?
+        /// Whether the layer has to be read.
+        var isSpent = true
         /// Entries to read beyond those that the page lacks. It grows while the layer has hidden ones.
         var surplus = 0
-
-        var entry: LayerRows.Entry? { next < rows?.entries.count ?? 0 ? rows?.entries[next] : nil }
     }
 
     private static let maxSurplus = 1_024
@@ -35,18 +35,17 @@ struct ListingOverlay {
             var holders: [Int] = []
             while count < given.limit, let name = findFirst(of: cursors, &holders, reversed: query.reverse) {
                 if let bound, name.order(to: bound.name[...], reversed: query.reverse) > 0 { break }
-                if let entry = cursors[holders[0]].entry, entry.role == .shown {
-                    entry.encoded.withUnsafeBytes { _ = entries.writeBytes($0) }
-                    count += 1
-                } else if let entry = try await decide(holders.map { cursors[$0] }, given) {
+                let copied = copyRun(at: holders, of: cursors, to: &entries, through: bound, given.limit - count, query)
+                count += copied
+                if copied == 0, let entry = try await decide(holders, of: cursors, given) {
                     entry.encode(into: &entries)
                     count += 1
                 }
-                for holder in holders { cursors[holder].next += 1 }
+                for holder in holders { cursors[holder].next += max(1, copied) }
             }
             guard let bound else { break }
             query.marker = bound.isSubdirectory ? query.marker(past: bound.name) : bound.name
-            for index in cursors.indices where cursors[index].rows?.bound == bound { cursors[index].rows = nil }
+            for index in cursors.indices where cursors[index].bound == bound { cursors[index].isSpent = true }
         }
         return (count, entries)
     }
@@ -58,7 +57,7 @@ struct ListingOverlay {
         var index = 0
         while let layer = layers().dropFirst(index).first {
             if index == cursors.count { cursors.append(Cursor(depth: layer.depth)) }
-            if cursors[index].rows == nil {
+            if cursors[index].isSpent {
                 var part = bound.map { query.ending(with: $0) } ?? query
                 part.limit = min(query.limit + cursors[index].surplus, ListTable.maximumLimit)
                 var rows = try await layer.read(part)
@@ -68,9 +67,10 @@ struct ListingOverlay {
                     rows.bound = bound
                 }
                 let surplus = min(max(16, cursors[index].surplus * 4), Self.maxSurplus)
-                cursors[index] = Cursor(depth: layer.depth, rows: rows, surplus: surplus)
+                cursors[index] = Cursor(
+                    depth: layer.depth, entries: rows.entries, bound: rows.bound, isSpent: false, surplus: surplus)
             }
-            bound = cursors[index].rows?.bound
+            bound = cursors[index].bound
             index += 1
         }
         return bound
@@ -80,8 +80,8 @@ struct ListingOverlay {
     private func findFirst(of cursors: [Cursor], _ holders: inout [Int], reversed: Bool) -> ArraySlice<UInt8>? {
         holders.removeAll(keepingCapacity: true)
         var first: ArraySlice<UInt8>?
-        for index in cursors.indices {
-            guard let name = cursors[index].entry?.name else { continue }
+        for index in cursors.indices where cursors[index].next < cursors[index].entries.count {
+            let name = cursors[index].entries[cursors[index].next].name
             let order = first.map { name.order(to: $0, reversed: reversed) } ?? -1
             if order < 0 {
                 holders.removeAll(keepingCapacity: true)
@@ -92,10 +92,34 @@ struct ListingOverlay {
         return first
     }
 
+    /// Copies the first holder's entry if it is listed as it is, and those that follow it and no other layer has.
+    /// Most of a page goes this way. Returns their number.
+    private func copyRun(
+        at holders: [Int], of cursors: [Cursor], to page: inout ByteBuffer, through bound: LayerRows.Bound?,
+        _ limit: Int, _ query: ListTable
+    ) -> Int {
+        var end = bound?.name[...]
+        for index in cursors.indices where index != holders[0] && cursors[index].next < cursors[index].entries.count {
+            let name = cursors[index].entries[cursors[index].next].name
+            if end.map({ name.order(to: $0, reversed: query.reverse) < 0 }) ?? true { end = name }
+        }
+        let (entries, start) = (cursors[holders[0]].entries, cursors[holders[0]].next)
+        var next = start
+        while next < entries.count, next - start < limit, entries[next].isListedAsEncoded {
+            if next > start, let end, entries[next].name.order(to: end, reversed: query.reverse) >= 0 { break }
+            entries[next].encoded.withUnsafeBytes { _ = page.writeBytes($0) }
+            next += 1
+        }
+        return next - start
+    }
+
     /// What is listed for the name at which these cursors are.
-    private func decide(_ holders: [Cursor], _ query: ListTable) async throws(OperationError) -> ListingEntry? {
-        let deciding = holders.first { $0.entry?.role != .tombstone } ?? holders[0]
-        guard let entry = deciding.entry else { return nil }
+    private func decide(_ indices: [Int], of cursors: [Cursor], _ query: ListTable) async throws(OperationError)
+        -> ListingEntry?
+    {
+        let holders = indices.map { (depth: cursors[$0].depth, entry: cursors[$0].entries[cursors[$0].next]) }
+        let deciding = holders.first { $0.entry.role != .tombstone } ?? holders[0]
+        let entry = deciding.entry
         switch entry.role {
         case .shown, .tombstone: return try ListingEntry(encoded: entry.encoded)
         case .disputed: return try await resolve(Array(entry.name), deciding.depth).map { .row($0) }
@@ -107,7 +131,7 @@ struct ListingOverlay {
         case .subdirectory:
             // A higher bucket that has rows in it may hide the row that is a lower one's proof.
             let isProven = holders.contains {
-                $0.depth == deciding.depth && $0.entry?.role == .subdirectory(isProven: true)
+                $0.depth == deciding.depth && $0.entry.role == .subdirectory(isProven: true)
             }
             let name = Array(entry.name)
             guard !isProven else { return .subdirectory(name) }
