@@ -273,6 +273,28 @@ class RestoreTests(S3TestCase):
         self.assertEqual(self.restore(continuation_token=token)["skipped"], 1)
         self.assertEqual(self.get("b"), b"newer")
 
+    def test_the_kinds_of_objects_of_swift_are_restored(self):
+        segments = [f"{self.container}/segments/{number}" for number in (1, 2)]
+        for path in segments:
+            self.client("PUT", path, path.encode())
+        manifest = json.dumps([{"path": path} for path in segments])
+        self.client("PUT", f"{self.container}/static?multipart-manifest=put", manifest)
+        self.client("PUT", f"{self.container}/dynamic", b"", {"X-Object-Manifest": f"{self.name}/segments/"})
+        self.client("PUT", f"{self.container}/link", b"", {"X-Symlink-Target": f"{self.name}/segments/1"})
+        self.client("PUT", f"{self.container}/expiring", b"x", {"X-Delete-After": "5000"})
+        self.put("posted", Metadata={"colour": "red"})
+        before, expiry = self.contents(), self.client("HEAD", f"{self.container}/expiring").headers["X-Delete-At"]
+        self.snapshot()
+        for key in before.keys() - {"posted"}:
+            self.client("DELETE", f"{self.container}/{key}")
+        self.client("POST", f"{self.container}/posted", headers={"X-Delete-After": "5000"})
+        self.assertCounts(self.restore(), restored=7)
+        self.assertEqual(self.contents(), before)
+        expiries = [
+            self.client("HEAD", f"{self.container}/{key}").headers["X-Delete-At"] for key in ("expiring", "posted")
+        ]
+        self.assertEqual(expiries, [expiry, None])
+
     def test_a_multipart_object_keeps_its_storage_class(self):
         ringfort("policy", "create", "cold", "--replicas", 2, "--data", self.store.data)
         self.put("o", os.urandom(300_000), StorageClass="COLD")
