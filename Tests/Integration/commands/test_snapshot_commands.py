@@ -55,7 +55,7 @@ class SnapshotCommandTests(CommandTestCase):
         damaged = self.take_and_damage()
         plan = self.snapshot("restore", "good", "--key", "a/2", "--dry-run")
         self.assertEqual(plan, [{"key": "a/2", "action": "restore", "size": 3}])
-        self.refused("must not be empty", "bucket", "snapshot", "restore", self.name, "good", "--prefix=", status=64)
+        self.refused("must not be empty", "bucket", "snapshot", "restore", self.name, "good", "--prefix", "", status=64)
         question = Terminal(self, "bucket", "snapshot", "restore", self.name, "good")
         self.assertEqual(question.expect("restore 4 object(s) and delete 1").expect("[y/N]", "n\n").finish(), 1)
         self.assertEqual((self.objects(), self.names()), (damaged, ["good"]))

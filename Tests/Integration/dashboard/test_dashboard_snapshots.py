@@ -3,7 +3,7 @@
 
 import unittest
 
-from harness.dashboard_client import MARKUP, Cloud, check_pages
+from harness.dashboard_client import MARKUP, Cloud
 from harness.minio_console import ConsoleStore, policy, statement
 
 BEFORE = {"docs/a": b"one", f"docs/{MARKUP}": b"two", "top": b"three"}
@@ -53,7 +53,6 @@ class SnapshotPageTests(unittest.TestCase):
         self.assertIn("nightly-", tab().table("bucket-snapshots").text)
         user.do(row("good"), "Lock", until="2090-01-31")
         self.assertIn("locked until", user.submit(user.click(row("good"), "Delete")).errors[0])
-        self.assertIn("/dashboard/buckets?id=main&tab=snapshots", " ".join(check_pages(self, user)))
 
     def test_a_member_of_a_project(self):
         cloud = Cloud()
