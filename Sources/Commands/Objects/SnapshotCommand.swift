@@ -59,7 +59,7 @@ struct SnapshotCommand: ParsableCommand {
             let headings = ["NAME", "TAKEN", "OBJECTS", "SIZE", "UNIQUE", "BY", "LOCKED UNTIL"]
             var lines =
                 rows.isEmpty ? ["\(snapshots.name) has no snapshots."] : TextTable(rows: [headings] + rows).lines
-            if overview.space > 0 { lines.append("Snapshots and forks hold \(readableSize(overview.space)) more.") }
+            if overview.space > 0 { lines.append("Held only by snapshots or forks: \(readableSize(overview.space))") }
             lines += overview.forks.map { "\($0.bucket) is a fork" + ($0.snapshot.map { " of \($0)." } ?? ".") }
             if let parent = overview.base?.bucket, let time = overview.base?.time {
                 lines.append("\(snapshots.name) is a fork of \(parent) at \(ObjectTime.shortened(time)).")

@@ -24,7 +24,7 @@ struct SchedulePlace: ParsableArguments {
         guard profile ?? endpoint == nil else { throw ValidationError("--profile and --endpoint need --bucket.") }
         let session: CloudSession
         do { session = try cloud.signIn() } catch let error as CommandError {
-            throw CommandError("\(error) For the schedules of a bucket, pass --bucket NAME.")
+            throw CommandError("\(error)\nFor the schedules of a bucket, pass --bucket NAME.")
         }
         print(try inCloud(ScheduleClient(session)).text(asJSON: cloud.json))
     }

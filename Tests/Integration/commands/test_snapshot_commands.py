@@ -77,7 +77,7 @@ class SnapshotCommandTests(CommandTestCase):
         self.refused("locked until", "bucket", "snapshot", "delete", self.name, "locked")
         self.refused("locked until", "bucket", "snapshot", "lock", self.name, "locked", "--until", "1d")
         self.refused("such as 30d", "bucket", "snapshot", "lock", self.name, free, "--until", "30", status=64)
-        self.assertEqual(self.snapshot("lock", "locked", "--until", "2090-01-31")["lockedUntil"][:10], "2090-01-31")
+        self.assertEqual(self.snapshot("lock", "locked", "--until", "2090-01-31")["locked_until"][:10], "2090-01-31")
         self.refused("has snapshots", "bucket", "delete", self.name)
         self.snapshot("delete", free)
         self.assertEqual(self.names(), ["locked"])
@@ -98,13 +98,13 @@ class SnapshotCommandTests(CommandTestCase):
         self.refused("the limit is 150", *create, "--keep-daily", "150")
         self.json(*create, "--keep-last", "2", "--on", "sat-sun", "--time-zone", "Europe/Dublin")
         self.refused("already has a schedule", *create, "--keep-last", "1")
-        self.assertEqual(self.schedule("pause", "yearly")["nextRun"], None)
+        self.assertEqual(self.schedule("pause", "yearly")["next_run"], None)
         self.snapshot("create", "mine")
         taken = [self.schedule("run", "yearly")["name"] for _ in range(3)]
         self.assertEqual(self.names(), ["mine", *taken[1:]])
 
         changed = self.schedule("set", "yearly", "--rename", "short", "--keep-last", "1", "--lock-days", "1")
-        self.assertEqual((changed["days"], changed["timeZone"]), (["sat", "sun"], "Europe/Dublin"))
+        self.assertEqual((changed["days"], changed["time_zone"]), (["sat", "sun"], "Europe/Dublin"))
         self.assertIn(changed, self.json("schedule", "list", "--all-buckets"))
         locked = [self.schedule("run", "short")["name"] for _ in range(2)]
         self.assertEqual(self.names(), ["mine", *locked])

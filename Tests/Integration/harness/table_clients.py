@@ -91,3 +91,5 @@ def main(kind, bucket, commits=0):
 
 if __name__ == "__main__":
     main(*sys.argv[1:])
+    # Arrow's threads can abort the interpreter while it shuts down.
+    os._exit(0)

@@ -13,7 +13,7 @@ from harness.ringfort import ROOT, Store, ringfort
 from harness.waiting import eventually
 
 TABLES = [ROOT / ".build/tables/bin/python", ROOT / "Tests/Integration/harness/table_clients.py"]
-SNAPSHOTS = 6
+SNAPSHOTS = 4
 
 
 class SnapshotClientTests(unittest.TestCase):

@@ -51,7 +51,7 @@ package struct SnapshotClient {
         guard let response = try S3Failure.ignoring(501, in: { try client.send(request) }),
             let document = try? JSONValue(parsing: response.body), document["snapshots"] != nil
         else { throw CommandError("this store has no snapshots of buckets. They need Ringfort 1.1 or later") }
-        self.document = document
+        self.document = Self.renamed(document)
     }
 
     package var name: String { bucket.name }
@@ -76,7 +76,14 @@ package struct SnapshotClient {
         let body = try bucket.client.retrying(exceptAfter: Self.refusal) { try bucket.client.sendOnce(request) }.body
         guard !body.isEmpty else { return .null }
         guard let document = try? JSONValue(parsing: body) else { throw S3Failure.malformed("expected JSON") }
-        return document
+        return Self.renamed(document)
+    }
+
+    /// With names in snake case, as all commands print them.
+    private static func renamed(_ value: JSONValue) -> JSONValue {
+        if let elements = value.array { return .array(elements.map(renamed)) }
+        guard let members = value.members else { return value }
+        return .object(members.map { JSONMember(MemberName.snakeCase($0.name), renamed($0.value)) })
     }
 
     /// Repeats a request until its response names no next page.

@@ -125,7 +125,8 @@ extension S3Snapshots {
     private static func view(_ schedule: SnapshotSchedule, _ permit: BucketPermit) -> JSONValue {
         JSONValue(fields: [
             "name": schedule.name, "bucket": text(permit.name), "times": schedule.timetable.times,
-            "days": schedule.timetable.days, "timeZone": schedule.timetable.zone, "keep": schedule.keep,
+            "days": schedule.timetable.days, "timeZone": schedule.timetable.zone,
+            "keep": ValueEncoder.encode(schedule.keep, omittingNil: true),
             "lockDays": schedule.lockDays, "nextRun": schedule.nextRun.map { text(SwiftTimestamp.s3(seconds: $0)) },
             "status": schedule.nextRun == nil ? "paused" : schedule.problem == nil ? "active" : "failed",
             "problem": schedule.problem,

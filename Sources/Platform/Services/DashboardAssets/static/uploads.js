@@ -90,7 +90,7 @@ async function continueAction(response, body) {
     for (let count = 0; response.status === 202; ) {
       const { changed, verb, next } = await response.json();
       const progress = `${(count += changed).toLocaleString("en")} objects`;
-      if (transfer.isCancelled) return toast(`Stopped after ${progress}.`);
+      if (transfer.isCancelled) return toast(`Stopped after ${verb === "Deleted" ? "deleting" : "restoring"} ${progress}.`);
       transfer.node.firstChild.data = `${verb} ${progress} so far`;
       response = await send(next, { method: "POST", body });
     }
