@@ -108,6 +108,7 @@ import Throttling
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),
+        "FencedRecords": .unneeded(because: "It finishes writes and expiries that the gate has admitted."),
         "RowForwarder": .unneeded(because: "It passes on the rows of writes that the gate has admitted."),
         "ListingRepair": .unneeded(because: "An operator runs it, and it writes only listings."),
         "BucketComparison": .unneeded(because: "An operator runs it, and only replication sends objects."),
