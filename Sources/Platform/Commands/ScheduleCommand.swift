@@ -29,6 +29,7 @@ struct ScheduleCommand: ParsableCommand {
         @Flag(help: "What to take.") var kind: Kind
         @OptionGroup var options: ScheduleOptions
         @Flag(help: "With --all-servers: those of every project. For administrators.") var allProjects = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             guard !options.at.isEmpty else { throw ValidationError("Give the times with --at.") }
@@ -38,7 +39,7 @@ struct ScheduleCommand: ParsableCommand {
             } else if kind == .backup || allProjects {
                 throw ValidationError("A bucket's schedule takes only --snapshot, and only of that bucket.")
             }
-            try place.run({ try $0.add(request) }, orBucket: { try $0.add(name, options.bucketSettings()) })
+            try place.run({ try $0.add(request) }, orBucket: { try $0.add(name, options.bucketSettings(confirmation)) })
         }
 
         private func cloudRequest() throws -> CreateScheduleRequest {
@@ -81,7 +82,7 @@ struct ScheduleCommand: ParsableCommand {
                     if let rename { request.name = rename }
                 }
             } orBucket: { schedules in
-                let settings = try options.bucketSettings().merging(["rename": rename]) { $1 }
+                let settings = try options.bucketSettings(confirmation).merging(["rename": rename]) { $1 }
                 if let old = try schedules.counts(of: name) { try confirm(replacing: old) }
                 return try schedules.edit(name, settings)
             }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Launch
 import PlatformKit
 import ServiceAPI
@@ -54,11 +55,14 @@ struct ScheduleOptions: ParsableArguments {
         return choice.resource
     }
 
-    /// What was given, as the parameters of a bucket's schedule.
-    func bucketSettings() throws -> [String: String?] {
+    /// What was given, as the parameters of a bucket's schedule. It asks before it sets a lock.
+    func bucketSettings(_ confirmation: Confirmation) throws -> [String: String?] {
         guard !allServers, !allVolumes, !allDatabases, (server + volume + database).isEmpty,
             tag ?? volumeProperty ?? target == nil
         else { throw ValidationError("A bucket's schedule takes no servers, volumes, databases or target.") }
+        if let lockDays, lockDays > 0 {
+            try confirmation.ask("Let nobody delete each snapshot of this schedule for \(lockDays) day(s)?")
+        }
         let lists = ["times": at, "days": on].mapValues { $0.isEmpty ? nil : $0.joined(separator: ",") }
         let counts = [
             "keep-last": keepLast, "keep-daily": keepDaily, "keep-weekly": keepWeekly, "keep-monthly": keepMonthly,

@@ -8,7 +8,7 @@ from harness.command_user import Terminal
 from harness.object_commands import CommandTestCase
 
 # The last words of the commands that only read.
-READERS = {"list", "show", "status", "verify", "check", "help"}
+READERS = {"list", "show", "status", "verify", "check", "diff", "help"}
 # It has the command line of MinIO's client, which confirms with --force.
 FOREIGN = {"mc"}
 # All other commands without --yes, by group. They destroy nothing, or only a setting that can be entered again, or only
@@ -18,7 +18,7 @@ REVERSIBLE = {
     "alert": "create delete test",
     "audit": "search",
     "backup": "create key",
-    "bucket": "repair rewind",
+    "bucket": "fork repair rewind",
     "cloud": "restore",
     "cloud backup": "create",
     "control": "move switch",
@@ -40,7 +40,7 @@ REVERSIBLE = {
     "remote": "add remove",
     "ring": "add create dispersion lookup rebalance remove set-min-part-hours set-overload set-replicas set-weight "
     "validate",
-    "schedule": "create delete pause resume run",
+    "schedule": "delete pause resume run",
     "server": "attach clone close console detach migrate open reboot rename ssh start stop",
     "server address": "attach",
     "server backup": "attach create detach forget import protect restore unprotect",
