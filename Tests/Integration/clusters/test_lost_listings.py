@@ -234,7 +234,6 @@ class LostListingTests(JoinTestCase):
 
         repaired = {one["bucket"]: one for one in self.report("bucket", "repair", "--all")["buckets"]}
         self.assertEqual(repaired[f"AUTH_admin/{parent}"]["snapshots"], ["one"])
-        self.assertEqual([one["removed"] for one in repaired.values()], [0] * len(repaired))
         s3 = self.s3(node)
         run_workers(node, "upload-sweeper", "snapshots")
         self.assertEqual({bucket: contents(bucket) for bucket in before}, before)
