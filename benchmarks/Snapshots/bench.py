@@ -205,7 +205,8 @@ def waiting(store: Store, target: str) -> None:
     def write() -> None:
         while not is_done.is_set():
             began = time.perf_counter()
-            assert client("PUT", "/waits/key", BODY).status == 201
+            status = client("PUT", "/waits/key", BODY).status
+            assert status == 201, f"a PUT during the snapshots got {status}"
             writes.append((began, time.perf_counter()))
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
@@ -257,7 +258,7 @@ def main() -> None:
     rows = ["take", "read", "put", "wait", "start"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
-        "--scale", type=float, default=1, help="multiplies the numbers of objects; 0.02 takes two minutes"
+        "--scale", type=float, default=1, help="multiplies the numbers of objects; 0.02 for a short run"
     )
     parser.add_argument("--only", default=",".join(rows), help="(%(default)s)")
     parser.add_argument("--previous", help="an earlier program, for the CPU time without snapshots; needs root")
