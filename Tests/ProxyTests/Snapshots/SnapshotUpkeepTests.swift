@@ -306,8 +306,9 @@ import Testing
         #expect(await store.cluster.delete("o").isStored)
         try await store.cluster.sweepUploads(after: 2 * 86_400)
         #expect(try await store.stored().allSatisfy(KeptName.isOne))
-        #expect(try await store.contents("f") == ["o": "1"])
-        #expect(try await store.contents(at: "base") == ["o": "1"])
+        #expect(try await store.stored().count == 3)
+        let part = String(decoding: hidden[1], as: UTF8.self)
+        #expect(await store.cluster.get(part, in: "f") == .body("1".bytes))
         try await store.cluster.stop()
     }
 
