@@ -71,7 +71,7 @@ class DriveTests(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
-    def fill(self):
+    def fill(self, last_part=3):
         self.put("files", "a", 10, Metadata={"color": "red"}, Tagging="a=b+c&d=e%2F", CacheControl="no-cache")
         for size, key in enumerate(["empty", "a/hidden", "a-b", "ü ß/+%", "b/c"]):
             self.put("files", key, size, ChecksumAlgorithm="SHA256", ContentType="image/png")
@@ -82,7 +82,7 @@ class DriveTests(unittest.TestCase):
         place = place | {"UploadId": self.old.create_multipart_upload(**place)["UploadId"]}
         parts = [
             {"PartNumber": number, "ETag": self.old.upload_part(**place, PartNumber=number, Body=content(size))["ETag"]}
-            for number, size in ((1, (5 << 20) + 1), (3, 1000))
+            for number, size in ((1, (5 << 20) + 1), (last_part, 1000))
         ]
         self.old.complete_multipart_upload(**place, MultipartUpload={"Parts": parts})
         self.old.put_bucket_policy(Bucket="files", Policy=policy("files/b/*", Principal={"AWS": ["*"]}))
@@ -206,7 +206,8 @@ class DriveTests(unittest.TestCase):
 
     def test_a_running_store_is_served_and_its_changes_are_reported(self):
         self.start(2025, 1)
-        self.fill()
+        # A running MinIO does not tell where parts end if their numbers have gaps.
+        self.fill(last_part=2)
         # MinIO does not list it.
         self.old.delete_object(**self.written.pop(2))
         self.expected = self.state(self.old, self.minio.port)
@@ -223,7 +224,7 @@ class DriveTests(unittest.TestCase):
         self.workers("resume")
         self.workers("run", "--wait")
         self.assertIn("its source has changed", run("doctor", "--data", self.store.data).stdout)
-        self.assertIn("s3://busy: the source has changed", self.migrate(*source, "--serve", status=1))
+        self.assertIn("s3://busy/: the source has changed", self.migrate(*source, "--serve", status=1))
         self.assertIn("the changes that the source of busy", self.migrate(source[0], "--accept-loss"))
         self.minio.kill()
         with self.assertRaisesRegex(ClientError, "503"):

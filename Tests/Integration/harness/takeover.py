@@ -87,7 +87,7 @@ class Drives:
         """Runs the fill until it has copied everything, or until `is_done`."""
 
         def runs_to_its_end():
-            run("workers", "run", "bucket-fill", "--wait", "--data", self.data)
+            run("workers", "run", "bucket-fill", "--wait", "--timeout", "30s", "--data", self.data)
             return is_done() if is_done else not json.loads(self.record.read_text())["filling"]
 
         eventually(runs_to_its_end, "the fill has ended", seconds=120, pause=0.5)

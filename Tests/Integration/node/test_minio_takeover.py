@@ -80,6 +80,7 @@ class TakeoverTests(unittest.TestCase):
         # That has not given up the damaged object, whose bucket keeps its files.
         self.assertIn("Kept harmed", run_advice(log, "--delete-source").stdout)
         self.assertEqual([(drives.paths[0] / name).exists() for name in ("harmed", "photos")], [True, False])
+        drives.fill(lambda: "fill-stuck" in drives.findings())
         self.assertIn("in harmed that cannot be read", run_advice(refusal, "--accept-loss").stdout)
         drives.fill()
         self.assertEqual(list(drives.findings()), ["minio-files-remain"])

@@ -196,6 +196,9 @@ class InterruptionTests(unittest.TestCase):
             self.assertEqual(listed, {key: hashlib.md5(body).hexdigest() for key, body in objects.items()})
 
         check_listing()
+        # They were there only to make the start last.
+        for number in range(200):
+            drives.s3.delete_bucket(Bucket=f"other-{number}")
         eventually(lambda: "many" in json.loads(drives.record.read_text())["digests"], "the bucket is measured")
         ringfort("workers", "run", "bucket-fill", "--data", drives.data)
         check_listing()

@@ -118,7 +118,10 @@ package struct VolumeTakeover {
         }
         if present.record.isAbandoned { losses.append("what had not been copied when MinIO's files were removed") }
         losses += fills.map(\.description)
-        guard !losses.isEmpty else { return ["Nothing on MinIO's drives has been left out."] }
+        guard !losses.isEmpty else {
+            let rest = record.filling.isEmpty ? "" : " so far. `ringfort doctor` reports what the copy cannot read"
+            return ["Nothing on MinIO's drives has been left out\(rest)."]
+        }
         try confirm("Go on without \(losses.joined(separator: ", and "))?")
         record = present.record
         record.isFinished = true
