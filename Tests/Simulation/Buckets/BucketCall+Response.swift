@@ -31,7 +31,9 @@ extension BucketCall {
                 throw Simulation.Failure(description: "\(self) gets bytes that nobody wrote")
             }
             entries = [Entry(key: key, content: response.body.count, version: id)]
-            if isToView { shown = Self.frozenHeaders.compactMap { response.headers[$0] }.joined(separator: " ") }
+            // A node whose clock is behind gives the present time for a later one.
+            guard isToView, response.headers["last-modified"] != response.headers["date"] else { break }
+            shown = Self.frozenHeaders.compactMap { response.headers[$0] }.joined(separator: " ")
         case .listSnapshots:
             outcome = .done
             entries = json(response).split(separator: #""name":""#).dropFirst().map {

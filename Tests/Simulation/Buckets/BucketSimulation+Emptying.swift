@@ -61,7 +61,9 @@ extension BucketSimulation {
             // Expired objects stay listed for half a minute.
             world.run(until: world.now + 5 * Simulation.second)
         }
-        throw Failure(description: "\(bucket) cannot be deleted; it last listed \(listed)")
+        let rows = try cluster.perform(on: bucket) { try await $0.replicas.page($1, after: [], limit: 10).rows }
+        let names = rows.map { String(decoding: $0.name, as: UTF8.self) }
+        throw Failure(description: "\(bucket) cannot be deleted; it last listed \(listed), and has the rows \(names)")
     }
 
     private static func leftovers(on log: DeviceLog) throws -> [[UInt8]] {

@@ -1,5 +1,3 @@
-import Daemon
-import NIOCore
 import Proxy
 
 extension BucketSimulation {
@@ -18,26 +16,10 @@ extension BucketSimulation {
                     isMultipart: content != nil && world.chance(0.3))
             }
         }
-        try attachSource(to: bucket)
+        try cluster.perform(on: bucket) { try await BucketSnapshots($0, $1).attach(foreign: "source") }
         world.run(until: world.now + BucketModel.settingsDelay)
         clients.buckets.append(bucket)
         cluster.used.insert(.foreignBase)
-    }
-
-    private func attachSource(to bucket: String) throws {
-        guard let process = cluster.serving.first, let proxy = process.proxy else { return }
-        var result: Result<Void, any Error>?
-        world.at(world.now, in: process.life, on: process.loop) {
-            let table = TableTarget(
-                cluster: proxy.cluster, account: Array(BucketOwner.account.utf8), container: Array(bucket.utf8))
-            proxy.spawn {
-                do { result = .success(try await BucketSnapshots(proxy, table).attach(foreign: "source")) } catch {
-                    result = .failure(error)
-                }
-            }
-        }
-        try cluster.wait(for: "the source to be attached") { result != nil }
-        try result?.get()
     }
 
     /// Reads all snapshots, and all buckets that have a base.
@@ -52,9 +34,8 @@ extension BucketSimulation {
     /// After the fill, the served bucket does without its source.
     func endFill(from source: SimulatedSource) throws {
         source.isFillable = true
-        let isDeleted = cluster.calls.contains {
-            $0.bucket == BucketCall.servedBucket && $0.action == .deleteBucket && $0.outcome != .refused
-        }
+        // Even a deletion that is refused in the end detaches the base of an empty bucket.
+        let isDeleted = cluster.calls.contains { $0.bucket == BucketCall.servedBucket && $0.action == .deleteBucket }
         guard !isDeleted, cluster.historiesLost == nil else { return }
         try cluster.wait(for: "the fill", seconds: 120) { source.isVerified }
         world.run(until: world.now + 10 * Simulation.second)
