@@ -29,6 +29,30 @@ struct ReplicatedWriteTests {
         try await cluster.stop()
     }
 
+    /// Devices of the same process refuse at once. One that got no write would stay reserved for seconds.
+    @Test func aFencesRefusalLeavesNoReplicaReserved() async throws {
+        let cluster = try await TestCluster()
+        let asked = await cluster.run { (loop, done: @escaping ([Int]) -> Void) in
+            var shape = ReplicatedWrite.Shape(replicas: 3)
+            shape.reserved = [0, 1, 2]
+            var sent: [Int] = []
+            weak var receiver: ReplicatedWrite?
+            let write = ReplicatedWrite(
+                loop, shape: shape,
+                send: { index, _ in
+                    sent.append(index)
+                    receiver?.receive(.failed(.closed(fence: 1)), from: index)
+                }, sendToHandoff: { _, _, _ in false },
+                completion: {
+                    if case .unavailable(let failure) = $0, failure.fence == 1 { done(sent) } else { done([]) }
+                })
+            receiver = write
+            write.start()
+        }
+        #expect(asked == [0, 1, 2])
+        try await cluster.stop()
+    }
+
     /// A guest was paused for lack of space while two of its three replicas had room.
     @Test(arguments: [(true, StorageFailure.Reason.busy), (false, .full)])
     func oneFullReplicaBesideASlowOneIsNoFullStore(isSlow: Bool, reason: StorageFailure.Reason) async throws {

@@ -66,6 +66,8 @@ package final class ReplicatedWrite {
     private var wasOneBusy = false
     /// The fence of each replica that has refused this round because of it.
     private var fences: [Int: UInt64] = [:]
+    /// Set while a reserved write is being sent: the fences' refusals that have come at once.
+    private var earlyRefusals: [(reply: StorageReply, index: Int)]?
     /// Those of `shape.far` that have not replied to their reservation.
     private var undecided: [Int] = []
 
@@ -112,6 +114,10 @@ package final class ReplicatedWrite {
 
     /// Takes the reply of a primary.
     package func receive(_ reply: StorageReply, from index: Int) {
+        if earlyRefusals != nil, case .failed(let failure) = reply, failure.reason == .closed {
+            earlyRefusals?.append((reply, index))
+            return
+        }
         guard completion != nil, index < shape.replicas, let answer = answer(reply, from: index) else { return }
         act(on: quorum.receive(answer, from: index))
     }
@@ -256,6 +262,9 @@ package final class ReplicatedWrite {
 
     private func transmitAll() {
         let current = round
+        // A replica that does not get the write stays reserved for seconds, which its repetition would wait for.
+        if shape.reserved != nil { earlyRefusals = [] }
+        defer { earlyRefusals.take()?.forEach { receive($0.reply, from: $0.index) } }
         for index in 0..<shape.replicas where shape.reserved?.contains(index) ?? true {
             // A reply may come at once and start another round.
             guard completion != nil, round == current else { return }
