@@ -75,13 +75,9 @@ extension ContainerFacts {
 
     /// Where a segment or a symlink's target is that an object of this bucket names.
     ///
-    /// In a snapshot, the live bucket means the snapshot. What a fork has inherited names an ancestor, and means the fork.
-    ///
-    /// - Parameter written: the time of that object.
-    func place(of name: ObjectName, namedAt written: Timestamp) -> ObjectName {
-        guard history != nil, name.account == head.account,
-            name.container == head.container || written <= head.created && head.ancestors.contains(name.container)
-        else { return name }
+    /// In a snapshot, the live bucket means the snapshot.
+    func place(of name: ObjectName) -> ObjectName {
+        guard name.account == head.account, name.container == head.container else { return name }
         return ObjectName(account: name.account, container: address, object: name.object)
     }
 }

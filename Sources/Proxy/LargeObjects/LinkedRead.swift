@@ -100,7 +100,7 @@ struct LinkedRead {
             return .version(pointer)
         }
         guard let name = try walk.next(after: head) else { return nil }
-        locator = locator.preferringCopies(head.segmentCopies, at: place.key, loop)
+        locator = locator.renaming(for: head).preferringCopies(head.segmentCopies, at: place.key, loop)
         return .name(name)
     }
 

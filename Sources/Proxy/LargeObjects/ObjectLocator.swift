@@ -8,6 +8,14 @@ struct ObjectLocator {
     /// Returns a plan because a reader may have to repair the key; see `LinkedRead`.
     let locate: (ObjectName) async throws(OperationError) -> WritePlan
 
+    /// Leads to a fork's objects where a manifest or symlink that it has inherited names the parent's.
+    func renaming(for holder: ObjectHead) -> ObjectLocator {
+        guard holder.hasInheritedLinks else { return self }
+        return ObjectLocator(opensExpired: opensExpired) { name async throws(OperationError) in
+            try await locate(holder.meaning(of: name))
+        }
+    }
+
     /// Whoever may read an object may read the parts of its upload. Other segments have permissions of their own.
     func includingParts(of upload: [UInt8]?, at object: ObjectTarget) -> ObjectLocator {
         guard let prefix = upload.map({ UploadName.parts(of: $0) }) else { return self }

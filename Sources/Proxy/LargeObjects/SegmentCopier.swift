@@ -52,6 +52,7 @@ final class SegmentCopier {
 
     /// Returns false if some segments had been deleted or replaced already. The others are copied.
     func run(_ version: StoredVersion, source: SegmentRetention.Source?) async throws(OperationError) -> Bool {
+        let originals = originals.renaming(for: version.head)
         let locator = source.map { originals.preferringCopies($0.copies, at: $0.place, loop) } ?? originals
         guard let link = version.head.link else {
             try await retainSegments(of: version.head, at: version.place, as: nil, locator)
@@ -77,6 +78,7 @@ final class SegmentCopier {
             isComplete = false
             return false
         }
+        let originals = originals.renaming(for: object)
         if object.isStaticManifest {
             try await retainSegments(of: object, at: place, as: reference, originals)
         } else if let target = object.link?.target(from: account), target.account == account {
@@ -116,7 +118,9 @@ final class SegmentCopier {
         if type.manifest != nil || type.link?.target(from: account).account == account {
             type = type.with(segmentCopies: id)
         }
-        let needed = [ObjectMetadata.staticLargeObject, ObjectMetadata.linkTarget, S3Item.encryption]
+        let needed = [
+            ObjectMetadata.staticLargeObject, ObjectMetadata.linkTarget, S3Item.encryption, ObjectHead.renamedItem,
+        ]
         let place = plan.beside(reference.copy)
         let isCopied = try await ObjectTransfer(loop, from: source).copy(
             to: { $0.head.etag == object.etag && $0.head.link == object.link ? place : nil },

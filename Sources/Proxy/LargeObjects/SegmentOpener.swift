@@ -46,7 +46,7 @@ struct SegmentOpener {
             throw Failure(reason: reason, isTemporary: true)
         }
         let place = found.target
-        let nested = locator.includingParts(of: found.head.upload, at: place)
+        let nested = locator.renaming(for: found.head).includingParts(of: found.head.upload, at: place)
             .preferringCopies(found.head.segmentCopies, at: place, loop)
         return (StaticSegments(Array(text.readableBytesView)), nested)
     }

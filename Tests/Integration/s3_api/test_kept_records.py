@@ -3,12 +3,14 @@
 
 import concurrent.futures
 import datetime
+import json
 import os
 
 from harness.barriers import run_workers, sync_replicas
 from harness.ringfort import ringfort
 from harness.s3 import Bucket, connect
 from harness.uploads import Upload
+from harness.waiting import eventually
 from s3_api.test_bucket_snapshot_access import SnapshotTestCase, read
 from s3_api.test_s3_encryption import customer
 
@@ -121,6 +123,69 @@ class KeptRecordTests(SnapshotTestCase):
         upload.bucket = fork
         upload.complete()
         self.assertEqual((read(fork, "o"), self.keys()), (b"part", []))
+
+    def fork_with_links(self):
+        """A fork whose large objects and symlink have "old", which the parent has replaced."""
+        self.put("part/1", b"old")
+        self.client("PUT", f"{self.container}/link", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
+        self.client("PUT", f"{self.container}/dynamic", b"", {"X-Object-Manifest": f"{self.name}/part/"})
+        for key, segment in (("static", "part/1"), ("nested", "static")):
+            manifest = json.dumps([{"path": f"{self.container}/{segment}"}])
+            self.client("PUT", f"{self.container}/{key}?multipart-manifest=put", manifest)
+        fork = self.fork()
+        self.put("part/1", b"newer")
+        return fork
+
+    def assertLinksHold(self, name):
+        for key in ("link", "dynamic", "static", "nested"):
+            self.assertEqual(self.client("GET", f"/{name}/{key}").body, b"old", key)
+
+    def test_inherited_links_outlast_changes_restores_and_forks(self):
+        fork = self.fork_with_links()
+        for key in ("link", "static"):
+            self.client("POST", f"/{fork.name}/{key}", b"", {"X-Object-Meta-Colour": "red"})
+        self.assertLinksHold(fork.name)
+        self.assertLinksHold(self.take(bucket=fork.name).name)
+        for key in ("link", "dynamic", "static", "nested"):
+            self.client("DELETE", f"/{fork.name}/{key}")
+        self.assertEqual(self.send("POST", "name=one", bucket=fork.name, subresource="snapshot-restore")["restored"], 4)
+        self.assertLinksHold(fork.name)
+
+        self.client("PUT", f"/{fork.name}/new", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
+        second = self.fork("second", of=fork.name)
+        fork.put_object(Key="part/1", Body=b"other")
+        self.assertLinksHold(second.name)
+        self.assertEqual(self.client("GET", f"/{second.name}/new").body, b"newer")
+
+    def test_a_lock_and_a_replica_have_the_segments_of_the_fork(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        fork, replicas = self.fork_with_links(), Bucket(self.s3, f"{self.account}-replicas")
+        fork.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        replicas.create_bucket(ObjectLockEnabledForBucket=True)
+        rule = {"Status": "Enabled", "Prefix": "static", "Destination": {"Bucket": f"arn:aws:s3:::{replicas.name}"}}
+        fork.put_bucket_replication(ReplicationConfiguration={"Role": "arn:aws:iam::1:role/r", "Rules": [rule]})
+        version = fork.head_object(Key="static")["VersionId"]
+        fork.put_object_tagging(Key="static", VersionId=version, Tagging=TAGS)
+        eventually(lambda: replicas.list_objects_v2().get("Contents"), "the replica arrives", 90)
+        self.assertEqual(read(replicas, "static"), b"old")
+        fork.put_object_legal_hold(Key="nested", LegalHold={"Status": "ON"})
+        fork.delete_object(Key="part/1")
+        self.assertEqual(read(fork, "nested"), b"old")
+
+    def test_a_fork_deletes_its_own_segments_and_none_of_its_parent(self):
+        shared = f"{self.container}_segments"
+        self.client("PUT", shared)
+        for key, segment in (("now", f"{self.container}/1"), ("later", f"{self.container}/2"), ("far", f"{shared}/3")):
+            self.client("PUT", segment, b"old")
+            self.client("PUT", f"{self.container}/{key}?multipart-manifest=put", json.dumps([{"path": segment}]))
+        fork = self.fork()
+        listed = json.loads(self.client("GET", f"/{fork.name}/now?multipart-manifest=get").body)
+        self.assertEqual([segment["name"] for segment in listed], [f"/{fork.name}/1"])
+        for key, query in (("now", ""), ("later", "&async=yes"), ("far", "")):
+            self.client("DELETE", f"/{fork.name}/{key}?multipart-manifest=delete{query}")
+        self.run_workers("account-reaper")
+        self.assertEqual(self.client.names(f"/{fork.name}"), [])
+        self.assertEqual([self.get(key) for key in ("now", "later", "far")], [b"old"] * 3)
 
     def test_writers_of_one_key_do_not_notice_snapshots(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})

@@ -36,11 +36,6 @@ package struct FoundObject {
         SegmentRetention.Source(place: stored.target, copies: head.segmentCopies)
     }
 
-    /// Where a segment is that its manifest names.
-    package func place(of segment: ObjectName) -> ObjectName {
-        permit.bucket.place(of: segment, namedAt: stored.reply.dataTimestamp)
-    }
-
     /// Resolves a manifest, checks the client's key and unlocks the body.
     ///
     /// - Parameter wantsManifest: overrides the option.
@@ -57,8 +52,14 @@ package struct FoundObject {
         return OpenObject(permit, options, needsKey ? try await unlock() : stored, view)
     }
 
-    /// The stored manifest of a static large object, which is never encrypted.
+    /// The manifest of a static large object, which is never encrypted. In a fork, it names the fork's segments.
     package func readManifest() async throws -> ByteBuffer {
+        let text = try await readStoredManifest()
+        return head.hasInheritedLinks
+            ? ByteBuffer(bytes: head.meaning(ofManifest: Array(text.readableBytesView))) : text
+    }
+
+    private func readStoredManifest() async throws -> ByteBuffer {
         guard head.isStaticManifest else { throw Self.damagedManifest }
         let text = await stored.readAll()
         try request.checkConnected()
@@ -121,8 +122,11 @@ package struct FoundObject {
     }
 
     private func showManifest(in view: inout ObjectView) async throws {
-        guard options.isRaw else { return view.contentType = Array("application/json; charset=utf-8".utf8)[...] }
-        guard let text = StaticManifest.clientForm(of: Array(try await readManifest().readableBytesView)) else {
+        if !options.isRaw { view.contentType = Array("application/json; charset=utf-8".utf8)[...] }
+        // Clients delete the segments that they find in it, which must not be those of a fork's parent.
+        guard options.isRaw || options.wantsManifest && options.readsBody && head.hasInheritedLinks else { return }
+        let manifest = Array(try await readManifest().readableBytesView)
+        guard let text = options.isRaw ? StaticManifest.clientForm(of: manifest) : manifest else {
             throw Self.damagedManifest
         }
         view.etag = ByteText.hex(BodyDigest.md5(text))
@@ -149,7 +153,7 @@ package struct FoundObject {
         let hash = stored.target.hash
         let written = stored.reply.dataTimestamp
         if let known = loop.manifests.manifest(of: hash, etag: head.etag, written: written) { return known }
-        let manifest = ParsedManifest(Array(try await readManifest().readableBytesView))
+        let manifest = ParsedManifest(Array(try await readStoredManifest().readableBytesView))
         loop.manifests.add(manifest, of: hash, etag: head.etag, written: written)
         return manifest
     }
@@ -172,7 +176,8 @@ package struct FoundObject {
         guard names.count == 2 else { throw OperationError(.conflict) }
         let prefix = Array(names[1])
         let action: AccessAction = request.call.api == .swift ? .listBucket : .listSegments
-        let container = place(of: ObjectName(account: head.account, container: Array(names[0]), object: [])).container
+        let named = ObjectName(account: head.account, container: Array(names[0]), object: [])
+        let container = permit.bucket.place(of: named).container
         let table = try await request.gate.permit(
             action, onBucket: container, in: head.account, conditions: ["s3:prefix": prefix]
         ).table

@@ -51,7 +51,6 @@ extension ObjectPermit {
         guard !head.isPlain, head.currentVersion != nil || head.link != nil && !options.wantsLink else {
             return try FoundObject(self, options, stored)
         }
-        let locator = locator(forLinksOf: stored)
         var read = LinkedRead(
             loop, locator, wantsBody: options.readsBody, newest: options.wantsNewest,
             walk: LinkWalk(stopsAtLinks: options.wantsLink), client: request)
@@ -76,12 +75,11 @@ extension ObjectPermit {
     }
 
     /// For the segments or the target of an object that this permit has opened.
-    func locator(forLinksOf holder: OpenRecord) -> ObjectLocator {
+    var locator: ObjectLocator {
         let locator = ObjectLocator(for: request, opensExpired: opensExpired)
-        guard bucket.history != nil else { return locator }
-        let written = holder.reply.dataTimestamp
+        guard bucket.isSnapshot else { return locator }
         return ObjectLocator(opensExpired: opensExpired) { [bucket] name async throws(OperationError) in
-            try await locator.locate(bucket.place(of: name, namedAt: written))
+            try await locator.locate(bucket.place(of: name))
         }
     }
 }

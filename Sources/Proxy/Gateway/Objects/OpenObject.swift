@@ -48,7 +48,7 @@ package final class OpenObject {
         guard case .segments(let source) = view.body else {
             return stored.stream(range, outlet: outlet, onChunk: onChunk, onEnd: onEnd)
         }
-        let locator = permit.locator(forLinksOf: stored)
+        let locator = permit.locator.renaming(for: stored.head)
             .includingParts(of: view.upload, at: stored.target)
             .preferringCopies(view.segmentCopies, at: stored.target, permit.loop)
         return SegmentStream(

@@ -1,4 +1,5 @@
-import StorageWire
+import Access
+package import StorageWire
 
 extension ObjectHead {
     /// A fork has none of its parent's locks, grants, expiry times or state of replication.
@@ -12,7 +13,16 @@ extension ObjectHead {
         var head = moved(to: fork)
         head.headers.removeAll { Self.notInherited.contains($0.name) }
         if deleteAt > time.seconds { head.deleteAt = 0 }
-        return head
+        if let path = dynamicManifest.map({ PercentEncoding.decoded($0) }), path.starts(with: container + [Self.slash])
+        {
+            let moved = fork.container + path.dropFirst(container.count)
+            head = head.with(ObjectMetadata.manifest, PercentEncoding.encoded(moved))
+        }
+        guard link != nil || isStaticManifest && upload == nil else { return head }
+        let pairs =
+            renamed.map { [$0.old, $0.new == container ? fork.container : $0.new] } + [[container, fork.container]]
+        let names = pairs.prefix(Self.maxRenamed).flatMap { $0 }
+        return head.with(Self.renamedItem, Array(names.joined(separator: [Self.slash])))
     }
 
     /// The same head under another name.
@@ -20,5 +30,35 @@ extension ObjectHead {
         var head = self
         (head.account, head.container, head.object) = (target.account, target.container, target.object)
         return head
+    }
+}
+
+/// A fork's inherited symlinks and static manifests still name the parent. An item says what they mean instead, so that
+/// this outlasts every rewrite of the record.
+extension ObjectHead {
+    /// Pairs of containers, the one that is named and the one that is meant, with slashes between all.
+    package static let renamedItem = Array("s3-renamed".utf8)
+    private static let maxRenamed = 32
+    private static let slash = UInt8(ascii: "/")
+
+    /// Whether it is a symlink or a static manifest that a fork has inherited.
+    package var hasInheritedLinks: Bool { item(Self.renamedItem) != nil }
+
+    private var renamed: [(old: [UInt8], new: [UInt8])] {
+        let names = item(Self.renamedItem)?.split(separator: Self.slash) ?? []
+        return (0..<names.count / 2).map { (Array(names[2 * $0]), Array(names[2 * $0 + 1])) }
+    }
+
+    /// What one of its segments' names, or its target's, means.
+    func meaning(of name: ObjectName) -> ObjectName {
+        guard name.account == account, let pair = renamed.first(where: { $0.old == name.container }) else {
+            return name
+        }
+        return ObjectName(account: account, container: pair.new, object: name.object)
+    }
+
+    /// The same for the text of its static manifest.
+    func meaning(ofManifest text: [UInt8]) -> [UInt8] {
+        renamed.reduce(text) { StaticManifest.moving($0, from: $1.old, to: $1.new) }
     }
 }

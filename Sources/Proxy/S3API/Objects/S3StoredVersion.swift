@@ -60,7 +60,7 @@ enum S3StoredVersion {
         guard object.link != nil || isManifest else { return false }
         let names = [
             ObjectMetadata.manifest, ObjectMetadata.linkTarget, ObjectMetadata.linkAccount, ObjectMetadata.linkETag,
-            ObjectMetadata.linkBytes, ObjectMetadata.staticLargeObject,
+            ObjectMetadata.linkBytes, ObjectMetadata.staticLargeObject, ObjectHead.renamedItem,
         ]
         metadata.items += object.metadata.items.filter { names.contains($0.name) }
         let visible = metadata.storedType.visible

@@ -80,12 +80,9 @@ enum SwiftManifestDeletion {
         guard let segments = LeftSegments.objects(in: Array(text.readableBytesView)) else {
             throw OperationError(StorageFailure(.corrupt, "a manifest can't be read"))
         }
-        // Nor may a fork delete what its parent has.
-        let isInherited = segments.contains {
-            let name = ObjectName(account: object.head.account, container: $0.container, object: $0.object)
-            return object.place(of: name) != name
-        }
-        return isInherited ? nil : (text, segments)
+        // A fork shares the segments in other containers with its parent.
+        let isShared = object.head.hasInheritedLinks && segments.contains { $0.container != object.head.container }
+        return isShared ? nil : (text, segments)
     }
 
     // MARK: With `async=yes`

@@ -25,7 +25,7 @@ struct VersionBody {
         self.object = object
         self.place = place
         denials = SegmentDenials(link)
-        locator = denials.locator.preferringCopies(object.segmentCopies, at: place, link.loop)
+        locator = denials.locator.renaming(for: object).preferringCopies(object.segmentCopies, at: place, link.loop)
         segments = try await Self.segments(of: object, at: place, link.loop)
         guard let size = ObjectKind.Manifest.size(of: segments.map(\.length)), size <= PartLayout.maxObjectSize else {
             throw ReplicationFailure(.permanent, "it is larger than 5 TiB")
