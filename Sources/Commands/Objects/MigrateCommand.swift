@@ -156,7 +156,8 @@ struct MigrateCommand: EndpointCommand {
         return try body(
             BucketSources(
                 key: directory.open().accessKey, read: { try buckets.base(account: $0, bucket: $1) },
-                write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) }))
+                write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) },
+                isUnknown: { try buckets.isUnknown(account: $0, bucket: $1) }))
     }
 
     private func acceptLoss(at client: S3Client) throws {

@@ -14,6 +14,7 @@ from harness.dashboard_client import Visitor
 from harness.operating import run, s3_client
 from harness.ringfort import call, free_port
 from harness.takeover import ROOT_USER, Drives
+from harness.waiting import eventually
 
 
 def run_advice(text, option):
@@ -121,6 +122,24 @@ class TakeoverTests(unittest.TestCase):
         drives.fill()
         shutil.rmtree(drives.paths[0] / "photos")
         self.assertEqual(drives.objects(), {"photos": {"a": b"a"}})
+
+    def test_a_bucket_that_the_store_has_lost_keeps_its_files(self):
+        drives = Drives(self.addCleanup, 1)
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="photos")
+            drives.s3.put_object(Bucket="photos", Key="a", Body=b"a")
+        drives.server.start()
+        eventually(lambda: "photos" in json.loads(drives.record.read_text())["digests"], "it is measured")
+        drives.server.stop()
+        shutil.rmtree(device := drives.data / "devices/d1")
+        device.mkdir()
+        (device / "new-disk").touch()
+        drives.server.start()
+        drives.s3.create_bucket(Bucket="photos")
+        drives.fill()
+        self.assertIn("photos, which the store has lost", drives.findings()["minio-data-left-out"]["message"])
+        self.assertEqual(run("migrate", drives.paths[0], "--delete-source").returncode, 1)
+        self.assertTrue((drives.paths[0] / "photos/a/xl.meta").exists())
 
     def test_the_console_shows_what_was_left_out(self):
         drives, port = Drives(self.addCleanup, 1), free_port()

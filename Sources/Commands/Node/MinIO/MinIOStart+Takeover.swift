@@ -128,7 +128,8 @@ extension Member {
         let buckets = ForeignBuckets(loop)
         return BucketSources(
             key: identity.accessKey, read: { try buckets.base(account: $0, bucket: $1) },
-            write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) })
+            write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) },
+            isUnknown: { try buckets.isUnknown(account: $0, bucket: $1) })
     }
 }
 

@@ -27,7 +27,8 @@ final class TakeoverFill: @unchecked Sendable {
 
     /// Tells the buckets where the drives are at this start, and what their owner has accepted since the last.
     func locateSources() throws {
-        for attachment in try attachments() {
+        let attached = try attachments()
+        for attachment in attached {
             try sources.change(attachment) { source in
                 source.drives = record.drives
                 source.revision = record.fingerprint
@@ -35,6 +36,8 @@ final class TakeoverFill: @unchecked Sendable {
                 if source.digest != nil { source.digest = record.digests[source.bucket] ?? source.digest }
             }
         }
+        // Before a client can create a lost bucket again.
+        try noteEnded(besides: attached)
     }
 
     func pass(_ goesOn: () -> Bool) throws {
@@ -52,9 +55,30 @@ final class TakeoverFill: @unchecked Sendable {
             do { try measure(bucket, goesOn) } catch is Stopped { return } catch { failures[bucket] = "\(error)" }
         }
         try admit(waiting, besides: attached.map(\.source).filter { $0.digest != nil && $0.obstacle == nil }, failures)
+        try noteEnded(besides: attached)
         guard attached.isEmpty else { return }
         try update { $0.filling = [] }
+        guard record.omissionCount == 0 else { return progress.say("The store no longer reads MinIO's files.") }
         progress.say("The store has copied MinIO's objects, and no longer reads its files.")
+    }
+
+    /// A bucket without its base has been filled or deleted, or was lost with the store's disks. Then its files stay.
+    private func noteEnded(besides attached: [BucketSources.Attachment]) throws {
+        let ended = Set(record.filling).subtracting(attached.map(\.source.bucket))
+        let lost = try ended.subtracting(record.incompleteBuckets).sorted().filter {
+            try !record.isAbandoned && sources.isUnknown(record.account, $0)
+        }
+        // Its deletion is forgotten after a while. The last ones are left to `pass`.
+        let done = attached.isEmpty ? [] : ended.filter { record.digests[$0] != nil }
+        guard !lost.isEmpty || !done.isEmpty else { return }
+        let omissions = lost.map { "the bucket \($0), which the store has lost while it was being copied" }
+        try update { record in
+            record.omissions += omissions
+            record.omissionCount += lost.count
+            record.incompleteBuckets += lost
+            record.filling.removeAll(where: done.contains)
+        }
+        for omission in omissions { progress.say("Not copied: \(omission).") }
     }
 
     private func attachments() throws -> [BucketSources.Attachment] {

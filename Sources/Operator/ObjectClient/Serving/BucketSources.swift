@@ -18,15 +18,19 @@ package struct BucketSources: Sendable {
     /// Returns `false` if the bucket's base is no longer `old`.
     package typealias Write =
         @Sendable (_ account: String, _ bucket: String, _ old: String?, _ new: String?) throws -> Bool
+    package typealias Test = @Sendable (_ account: String, _ bucket: String) throws -> Bool
 
     private let key: ClusterKey
     private let read: Read
     private let write: Write
+    /// Whether the store has neither a bucket nor its deletion. If it was served, it is lost, and not filled.
+    package let isUnknown: Test
 
-    package init(key: ClusterKey, read: @escaping Read, write: @escaping Write) {
+    package init(key: ClusterKey, read: @escaping Read, write: @escaping Write, isUnknown: @escaping Test) {
         self.key = key
         self.read = read
         self.write = write
+        self.isUnknown = isUnknown
     }
 
     package func attachment(of bucket: String, in account: String) throws -> Attachment? {

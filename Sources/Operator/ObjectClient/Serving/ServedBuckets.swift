@@ -16,7 +16,11 @@ struct ServedBuckets {
     /// Whether an earlier run has made the source its base. If it still is, it gets the present keys.
     func resume(_ bucket: S3Location) throws -> Bool {
         guard let attachment = try sources.attachment(of: bucket.bucket, in: account) else {
-            return record.served[bucket.bucket] != nil
+            guard record.served[bucket.bucket] != nil else { return false }
+            guard try sources.isUnknown(account, bucket.bucket) else { return true }
+            throw CommandError(
+                "it was served, and is missing here. If a client has deleted it, pass --skip-bucket \(bucket.bucket). "
+                    + "Otherwise keep the source, and move it again with --bucket \(bucket.bucket) and a new --record")
         }
         guard attachment.source.store == source.identity else { throw CommandError("it fills from another store") }
         guard (attachment.source.endpoint == nil) == (source.client == nil) else {

@@ -9,11 +9,19 @@ package struct ForeignBuckets: Sendable {
 
     package init(_ loop: NIOLoopBound<ProxyLoop>) { self.loop = loop }
 
-    /// `nil` if the bucket has no such base, or does not exist.
+    /// `nil` if the bucket has no such base, or does not exist. Throws if only a repair can tell.
     package func base(account: String, bucket: String) throws -> (id: String, isStuck: Bool)? {
         let state = try run(account, bucket) { try await $0.loop.replicas.read($0.table) }
-        guard state.isLive, let head = state.head, case .foreign(let id)? = head.base else { return nil }
-        return (id, FillProgress(of: head).isStuck)
+        if state.isLive, let head = state.head, case .foreign(let id)? = head.base {
+            return (id, FillProgress(of: head).isStuck)
+        }
+        guard try run(account, bucket, { try await $0.hasLostCatalog() }) else { return nil }
+        throw ForeignProblem("\(account)/\(bucket) has lost its settings: run `ringfort bucket repair --all`")
+    }
+
+    /// Whether the store has neither the bucket nor its deletion.
+    package func isUnknown(account: String, bucket: String) throws -> Bool {
+        try run(account, bucket) { try await $0.isUnknown($0.loop.replicas.read($0.table)) }
     }
 
     /// Returns `false` if the base is not `old`. Without `old`, the bucket must be empty.
@@ -28,5 +36,27 @@ package struct ForeignBuckets: Sendable {
             let table = TableTarget(cluster: loop.cluster, account: Array(account.utf8), container: Array(bucket.utf8))
             return try await step(BucketSnapshots(loop, table))
         }
+    }
+}
+
+extension BucketSnapshots {
+    fileprivate func isUnknown(_ state: TableState) async throws(OperationError) -> Bool {
+        guard !state.wasCreated else { return false }
+        return try await loop.replicas.accountRow(of: table)?.deleted != true
+    }
+
+    /// Whether the bucket's `CatalogCopy` has outlived its head.
+    fileprivate func hasLostCatalog() async throws(OperationError) -> Bool {
+        let state = try await loop.replicas.read(table)
+        let head = state.isLive ? state.head : nil
+        if head == nil, try await !isUnknown(state) { return false }
+        for policy in head.map({ [$0.policy] }) ?? loop.cluster.policies.map(\.index) {
+            let place = ObjectTarget(
+                cluster: loop.cluster, policy: policy, account: table.account, container: table.container,
+                object: CatalogCopy.name)
+            guard let place, let copy = try await CatalogCopy.find(at: place, loop) else { continue }
+            if head.map(copy.isMissing) ?? true { return true }
+        }
+        return false
     }
 }
