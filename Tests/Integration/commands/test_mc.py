@@ -301,6 +301,13 @@ class OwnTests(unittest.TestCase):
         self.assertIn("anonymous access", OURS.run("mc anonymous set none s/mixed").stderr)
         self.assertEqual(self.succeed("mc anonymous set none s/mixed/b >&2; mc anonymous get-json s/mixed"), "{}\n")
 
+    def test_it_warns_of_a_wildcard_that_stays(self):
+        resources = ["arn:aws:s3:::wide", "arn:aws:s3:::wide/*"]
+        policy = {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:*", "Resource": resources}]}
+        text = json.dumps({"Version": "2012-10-17"} | policy)
+        self.succeed(f"mc mb s/wide; echo '{text}' >wide.json; mc anonymous set-json wide.json s/wide")
+        self.assertIn("anonymous access", OURS.run("mc anonymous set download s/wide").stderr)
+
     def test_cors_rules(self):
         rule = "<CORSRule><AllowedOrigin>http://app.test</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule>"
         self.succeed(

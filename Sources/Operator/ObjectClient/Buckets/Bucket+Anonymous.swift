@@ -60,6 +60,18 @@ extension Bucket {
         return writes ? .upload : statements.isEmpty ? .private : nil
     }
 
+    /// Whether everyone has rights in a form that `setAnonymousAccess` never writes, and so may not take back.
+    func hasOtherAnonymousGrants() throws -> Bool {
+        let own =
+            Self.writeActions
+            + ["s3:GetObject", "s3:GetBucketLocation", "s3:ListBucket", "s3:ListBucketMultipartUploads"]
+        return try policy().statements.filter(Self.isPublic).contains { statement in
+            statement["NotAction"] != nil || statement["NotResource"] != nil
+                || ![String](json: statement["Action"]).allSatisfy(own.contains)
+                || ![String](json: statement["Resource"]).allSatisfy { $0 == arn || $0.hasPrefix(arn + "/") }
+        }
+    }
+
     /// The patterns of keys, after the bucket's name, that everyone may read or write.
     func anonymousPatterns() throws -> [(pattern: String, reads: Bool, writes: Bool)] {
         let statements = try policy().statements

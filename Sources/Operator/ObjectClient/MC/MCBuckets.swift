@@ -54,7 +54,8 @@ enum MCBuckets {
         let (bucket, prefix) = (Bucket(location, client), prefix(of: location))
         try bucket.setAnonymousAccess(access, prefix: prefix)
         let result = try bucket.anonymousAccess(prefix: prefix)
-        if result != access, try bucket.policy().statements.contains(where: Bucket.isPublic) {
+        let isPublic = try bucket.policy().statements.contains(where: Bucket.isPublic)
+        if try isPublic && result != access || bucket.hasOtherAnonymousGrants() {
             call.warn("Other statements of the policy also allow anonymous access; see `mc anonymous get-json`.")
         }
         report(result, of: argument, call)
