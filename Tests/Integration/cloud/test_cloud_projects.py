@@ -15,6 +15,8 @@ import types
 import unittest
 import uuid
 
+import botocore.auth
+import botocore.awsrequest
 import botocore.exceptions
 from harness import isolation, remotes
 from harness import ringfort as processes
@@ -87,9 +89,9 @@ class ProjectTests(unittest.TestCase):
     def user_id(self, user):
         return self.admin("GET", f"/identity/v3/users?name={user.name}")["users"][0]["id"]
 
-    def s3(self, user):
+    def s3(self, user, made_by=None):
         path = f"/identity/v3/users/{self.user_id(user)}/credentials/OS-EC2"
-        pair = user("POST", path, {"tenant_id": user.project})["credential"]
+        pair = (made_by or user)("POST", path, {"tenant_id": user.project})["credential"]
         return self.enterContext(contextlib.closing(remotes.client(self.store.port, pair["access"], pair["secret"])))
 
     def store_user(self, user):
@@ -405,6 +407,46 @@ class ProjectTests(unittest.TestCase):
         other.remove(server)
         self.assertEqual(self.purge(owner.project, "--yes")["status"], "done")
         self.assertEqual(self.rows(owner.project), {})
+
+    def test_a_locked_snapshot_holds_against_project_keys_and_a_purge(self):
+        owner, name = self.admin.new_user(), f"b-{uuid.uuid4().hex}"
+        s3 = self.s3(owner)
+        reader = self.s3(self.admin.new_user("reader", (owner.name, owner.project)), made_by=self.admin)
+        stranger = self.s3(self.admin.new_user())
+
+        def send(client, method, path, headers=None):
+            request = botocore.awsrequest.AWSRequest(method, f"{client.meta.endpoint_url}/{path}", headers=headers)
+            botocore.auth.S3SigV4Auth(client._get_credentials(), "s3", "us-east-1").add_auth(request)
+            return call(self.store.port, method, f"/{path}", b"", dict(request.headers)).status
+
+        s3.create_bucket(Bucket=name)
+        s3.put_object(Bucket=name, Key="deed", Body=b"deed")
+        until = time.strftime("%Y-%m-%d", time.gmtime(time.time() + 3 * 86400))
+        fork = (f"{name}-fork", {"X-Tigris-Fork-Source-Bucket": name})
+        self.assertEqual(send(s3, "PUT", f"{name}?snapshots&name=held&lock-until={until}"), 200)
+        self.assertEqual((send(s3, "PUT", f"{name}?snapshots&name=free"), send(s3, "PUT", *fork)), (200, 200))
+        s3.delete_object(Bucket=name, Key="deed")
+        self.assertEqual(send(s3, "DELETE", f"{name}?snapshots&name=held"), 403)
+        self.assertEqual(send(stranger, "GET", f"{name}--at-held/deed"), 403)
+        for client in (reader, stranger):
+            for request in (
+                ("PUT", f"{name}?snapshots"),
+                ("DELETE", f"{name}?snapshots&name=free"),
+                ("POST", f"{name}?snapshots&name=free&lock-until={until}"),
+                ("POST", f"{name}?snapshot-restore&name=free"),
+                ("PUT", f"{name}?snapshot-schedules&name=daily&times=02%3A30&keep-last=1"),
+                ("PUT", f"{name}-other", fork[1]),
+            ):
+                self.assertEqual(send(client, *request), 403, request)
+
+        result = self.purge(owner.name, "--yes", status=1)
+        kept = {item["id"]: item["reason"] for item in result["resources"] if item["action"] == "keep"}
+        self.assertEqual(list(kept), [name])
+        self.assertIn("snapshot named held is locked until", kept[name])
+        self.enable(owner, True)
+        eventually(lambda: self.works(s3), "the key works again")
+        self.assertEqual([bucket["Name"] for bucket in s3.list_buckets()["Buckets"]], [name])
+        self.assertEqual(s3.get_object(Bucket=f"{name}--at-held", Key="deed")["Body"].read(), b"deed")
 
     def sign_in(self, user):
         """Tokens from the second in which a project was disabled stay invalid."""
