@@ -28,7 +28,8 @@ package enum SnapshotHealth {
             .problem(
                 "snapshots-over-limit",
                 "\(path) takes no new snapshots, because its snapshots hold more than their limit.",
-                fix: "Delete some of its snapshots, or raise its quota."
+                fix: "Check what has been overwritten or deleted, with `ringfort bucket snapshot diff`. "
+                    + "Then delete some of its snapshots, or raise its quota."
             ).about([path])
         }
         let stuck = subjects(FillWorker.problem).map { text -> Finding in

@@ -24,7 +24,7 @@ final class ContainerWalk: @unchecked Sendable {
     private let passes: PassSchedule
     private let interval: TimeAmount
     /// The last lasting problem of this pass, and whether the pass before had one.
-    private var problem: String?
+    private var problem: (text: String, rank: Int)?
     private var hadProblem = false
     private var schedules: [UInt16: WalkSchedule] = [:]
     /// The ring that the schedules go by.
@@ -338,13 +338,14 @@ final class ContainerWalk: @unchecked Sendable {
 
     /// Notes a problem that needs an operator. It stays the worker's last error until a pass meets none, so its
     /// container must not rest.
-    func note(lasting problem: String) { self.problem = problem }
-
-    /// The same for one that any user can cause, and that must not hide another.
-    func note(minor problem: String) { self.problem = self.problem ?? problem }
+    ///
+    /// - Parameter rank: lower for one that any user can cause, and that must not hide a worse one.
+    func note(lasting text: String, rank: Int = .max) {
+        if rank >= problem?.rank ?? .min { problem = (text, rank) }
+    }
 
     private func reportProblem() {
-        if let problem { control.note(error: problem) } else if hadProblem { control.noteRecovery() }
+        if let problem { control.note(error: problem.text) } else if hadProblem { control.noteRecovery() }
         hadProblem = problem.take() != nil
     }
 }

@@ -26,6 +26,24 @@ class SnapshotCommandTests(CommandTestCase):
     def names(self):
         return [snapshot["name"] for snapshot in self.snapshot("list")["snapshots"]]
 
+    def use_the_buckets_key(self):
+        """Later commands have a key with only the statement that this returns."""
+        keys = self.variables["AWS_ACCESS_KEY_ID"], self.variables["AWS_SECRET_ACCESS_KEY"]
+        iam = s3_client(self.store.port, *keys, "iam")
+        statement = {"Effect": "Allow", "Action": "s3:*", "Resource": f"arn:aws:s3:::{self.name}*"}
+        iam.create_user(UserName=self.name)
+        policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+        iam.put_user_policy(UserName=self.name, PolicyName="all", PolicyDocument=policy)
+        key = iam.create_access_key(UserName=self.name)["AccessKey"]
+        self.variables |= {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+        return statement
+
+    def report(self):
+        """The first pass counts the space, and the second compares it with the limit."""
+        for _ in range(2):
+            ringfort("workers", "run", "snapshots", "--wait", "--data", self.store.data, check=False)
+        return ringfort("doctor", "--data", self.store.data, check=False)
+
     def take_and_damage(self):
         self.put(BEFORE)
         self.assertEqual(self.snapshot("create", "good")["bucket"], f"{self.name}--at-good")
@@ -113,10 +131,6 @@ class SnapshotCommandTests(CommandTestCase):
         self.assertEqual((self.schedule("list"), self.names()), ([], ["mine", *locked]))
 
     def test_doctor_reports_a_failed_run(self):
-        def report():
-            ringfort("workers", "run", "snapshots", "--wait", "--data", self.store.data, check=False)
-            return ringfort("doctor", "--data", self.store.data, check=False).stdout
-
         self.take_and_damage()
         self.schedule("create", "daily", "--snapshot", "--at", "02:30", "--keep-last", "1")
         run_workers(self.store, "snapshots")
@@ -125,22 +139,41 @@ class SnapshotCommandTests(CommandTestCase):
         self.refused("their limit is 1", "schedule", "run", "daily", "--bucket", self.name)
         self.assertIn("their limit is 1", self.text("schedule", "list", "--bucket", self.name))
         swift("POST", f"/{self.name}", headers={quota: "1000000"})
-        self.assertIn(f"schedule has failed: daily of AUTH_admin/{self.name}", report())
+        self.assertIn(f"schedule has failed: daily of AUTH_admin/{self.name}", self.report().stdout)
         self.schedule("run", "daily")
-        self.assertNotIn("schedule has failed", report())
+        self.assertNotIn("schedule has failed", self.report().stdout)
+
+    def test_a_key_that_exceeds_the_limit_is_reported_and_costs_no_snapshot(self):
+        self.store.client()("POST", f"/{self.name}", headers={"X-Container-Meta-Quota-Bytes": "20"})
+        self.schedule("create", "daily", "--snapshot", "--at", "02:30", "--keep-last", "1")
+        self.put(BEFORE)
+        good, owner = self.schedule("run", "daily")["name"], dict(self.variables)
+        self.use_the_buckets_key()
+        for name in ("first", "second"):
+            self.command("rm", "-r", self.url)
+            self.command("cp", "-", f"{self.url}/junk", stdin=bytes(6))
+            self.snapshot("create", name)
+        self.command("rm", "-r", self.url)
+
+        self.variables = owner
+        self.report()
+        self.refused("their limit is 20", "schedule", "run", "daily", "--bucket", self.name)
+        found = self.report()
+        self.assertIn(f"{self.name} takes no new snapshots", found.stdout)
+        self.assertEqual((found.returncode, self.names()), (1, [good, "first", "second"]))
+        self.snapshot("restore", good)
+        self.assertEqual(self.objects(), BEFORE)
+        for name in ("first", "second"):
+            self.snapshot("delete", name)
+        self.assertNotIn("takes no new snapshots", self.report().stdout)
+        self.schedule("run", "daily")
 
     def test_the_buckets_own_key_cannot_thin_out_its_snapshots(self):
         self.schedule("create", "daily", "--snapshot", "--at", "02:30", "--keep-last", "2")
         self.put(BEFORE)
         name = self.schedule("run", "daily")["name"]
         owner, schedules = dict(self.variables), self.schedule("list")
-        iam = s3_client(self.store.port, owner["AWS_ACCESS_KEY_ID"], owner["AWS_SECRET_ACCESS_KEY"], "iam")
-        statement = {"Effect": "Allow", "Action": "s3:*", "Resource": f"arn:aws:s3:::{self.name}*"}
-        iam.create_user(UserName=self.name)
-        policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
-        iam.put_user_policy(UserName=self.name, PolicyName="all", PolicyDocument=policy)
-        key = iam.create_access_key(UserName=self.name)["AccessKey"]
-        self.variables |= {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+        statement = self.use_the_buckets_key()
         other = ("create", "other", "--snapshot", "--at", "*:00", "--keep-last", "100")
         for words in (
             ("set", "daily", "--keep-last", "1"),

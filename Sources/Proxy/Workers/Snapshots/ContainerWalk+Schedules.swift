@@ -16,11 +16,12 @@ extension ContainerWalk {
                 if schedule.isDue(at: loop.timestamps.next().seconds) { problem = await run(schedule, bucket, state) }
                 rest(bucket, until: problem == nil ? next : 0)
                 guard let problem else { continue }
-                note(minor: SnapshotWorker.scheduleProblem + "\(schedule.name) of \(bucket.path): \(problem)")
+                note(
+                    lasting: SnapshotWorker.scheduleProblem + "\(schedule.name) of \(bucket.path): \(problem)", rank: 0)
             }
         } catch {
             rest(bucket, until: 0)
-            note(minor: SnapshotWorker.scheduleProblem + "those of \(bucket.path): \(error.summary)")
+            note(lasting: SnapshotWorker.scheduleProblem + "those of \(bucket.path): \(error.summary)", rank: 0)
         }
     }
 

@@ -176,7 +176,7 @@ package final class SnapshotWorker: @unchecked Sendable {
         guard SnapshotSpace(of: head).total > 0, !head.snapshots.visible.isEmpty else { return }
         let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: head.account)).head
         guard SnapshotSpace.refusal(of: head, account: account) != nil else { return }
-        walk.note(lasting: Self.spaceProblem + bucket.path)
+        walk.note(lasting: Self.spaceProblem + bucket.path, rank: 1)
         walk.rest(bucket, until: 0)
     }
 
