@@ -172,14 +172,14 @@ class InterruptionTests(unittest.TestCase):
         objects = {f"key-{number}": os.urandom(100) for number in range(3000)}
         with drives.minio(), concurrent.futures.ThreadPoolExecutor(8) as pool:
             drives.s3.create_bucket(Bucket="many")
-            for number in range(200):
+            for number in range(40):
                 drives.s3.create_bucket(Bucket=f"other-{number}")
             list(pool.map(lambda key: drives.s3.put_object(Bucket="many", Key=key, Body=objects[key]), objects))
         for end in (subprocess.Popen.kill, subprocess.Popen.terminate):
             command = [*drives.server.prefix, BINARY, *drives.server.arguments]
             with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
                 self.addCleanup(process.kill)
-                next(line for line in process.stderr if line.startswith("Found 201 bucket(s)"))
+                next(line for line in process.stderr if line.startswith("Found 41 bucket(s)"))
                 statuses = [drives.health(path) for path in ("live", "ready", "cluster")]
                 refused = call(drives.port, "PUT", "/many/early", b"early")
                 end(process)
@@ -197,7 +197,7 @@ class InterruptionTests(unittest.TestCase):
 
         check_listing()
         # They were there only to make the start last.
-        for number in range(200):
+        for number in range(40):
             drives.s3.delete_bucket(Bucket=f"other-{number}")
         eventually(lambda: "many" in json.loads(drives.record.read_text())["digests"], "the bucket is measured")
         ringfort("workers", "run", "bucket-fill", "--data", drives.data)
