@@ -116,6 +116,11 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: 603_744, varies: false).brokenPromise()?.description == nil)
     }
 
+    /// In this seed a pending version is on one replica when a snapshot is taken.
+    @Test func aFailedVersionFromBeforeASnapshotKeepsNoBucketFromBeingDeleted() throws {
+        #expect(try BucketSimulation(seed: 276).brokenPromise()?.description == nil)
+    }
+
     @Test(arguments: [nil, Set(BucketFeature.allCases).subtracting(BucketFeature.fewerCopies + [.previousFormats])])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }

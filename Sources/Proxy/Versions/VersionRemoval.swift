@@ -130,7 +130,8 @@ package final class VersionRemoval {
         while true {
             let key = try await reserveKey()
             if case .abandoned(let written) = reason {
-                let isAbandoned = version.reply.map { isPending && $0.dataTimestamp == written } ?? true
+                // The row has a later time than the body if a `FailedWrite` has got a new label.
+                let isAbandoned = version.reply.map { isPending && $0.dataTimestamp <= written } ?? true
                 guard isAbandoned && current != id else { throw .conditionFailed }
                 return try await destroy(id, version)
             }

@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import Proxy
 import ProxyRouter
+import StorageWire
 
 extension UserDirectory {
     /// It has no users, and accepts the token of the buckets' owner.
@@ -34,8 +35,10 @@ extension HTTPLoops {
         let router = ProxyRouter(
             gateway: gateway, loops: [(proxy.eventLoop, NIOLoopBound(proxy, eventLoop: proxy.eventLoop))],
             reports: { _ in nil }, mayReadMetrics: { _, _ in false }, publicPage: { _ in nil })
+        var configuration = HTTPConfiguration()
+        configuration.wallClock = { [timestamps = proxy.timestamps] in Int(timestamps.trustedSeconds) }
         return HTTPLoops(
-            group: proxy.eventLoop, application: NotingRouter(router, handlers), configuration: HTTPConfiguration(),
+            group: proxy.eventLoop, application: NotingRouter(router, handlers), configuration: configuration,
             logger: logger)
     }
 }
