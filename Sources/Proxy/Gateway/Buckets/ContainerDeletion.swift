@@ -98,6 +98,11 @@ final class ContainerDeletion {
     /// An empty fork needs nothing of its base, also if it is not deleted after all.
     private func leaveBase(_ head: TableHead) async throws {
         guard head.snapshots.seesNothing else { return }
+        if head.base?.parent != nil {
+            // An inherited upload could still become an object whose parts are in the base.
+            try await UploadRemains(permit) { true }.abortUploads(includesBase: true)
+            guard try await listPending().rows.isEmpty else { return }
+        }
         if head.base != .filled { try await BucketSnapshots(loop, table).detach(head) }
         request.gateway.facts.remove(table.hash)
         // For a parent, `detach` has waited.

@@ -72,11 +72,13 @@ struct UploadRemains {
         guard page.rows.isEmpty else { throw OperationError(.conflict) }
     }
 
-    private func abortUploads() async throws {
+    /// Fails with `conflict` if one is becoming an object.
+    func abortUploads(includesBase: Bool = false) async throws {
         var next: [UInt8]? = []
         while let marker = next {
-            let page = try await list(
-                ListTable(table: address, limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.uploads))
+            let query = ListTable(
+                table: address, limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.uploads)
+            let page = includesBase ? try await loop.listings.page(permit.table, query) : try await list(query)
             // A transition only replaces an object that is there, so it cannot end in an empty container.
             try await forEach(page.rows.filter { $0.storedType?.isMove != true }) { target, _ in
                 guard let (key, id) = UploadName.decode(target.object) else { return }
