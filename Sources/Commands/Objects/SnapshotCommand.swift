@@ -130,7 +130,12 @@ struct SnapshotCommand: ParsableCommand {
 struct ForkCommand: SnapshotSubcommand {
     static let configuration = CommandConfiguration(
         commandName: "fork", abstract: "Create a writable copy of a bucket at once, without copying its objects.",
-        discussion: "Example: ringfort bucket fork warehouse experiment --snapshot monday")
+        discussion: """
+            Segments of Swift's large objects that are in another container stay shared. A client that deletes them \
+            with the object of one bucket also destroys the object of the other.
+
+            Example: ringfort bucket fork warehouse experiment --snapshot monday
+            """)
 
     @OptionGroup var bucket: BucketArgument
     @Argument(help: "The new bucket's name.", transform: BucketCommand.bucket(named:)) var new: S3Location
@@ -139,7 +144,14 @@ struct ForkCommand: SnapshotSubcommand {
     @OptionGroup var access: EndpointOptions
 
     func run(_ snapshots: SnapshotClient) throws {
+        let others = try snapshots.overview().notIncluded ?? []
         try snapshots.fork(as: new, snapshot: snapshot)
+        for other in others {
+            let warning =
+                "The fork does not include \(other). If it has segments, both buckets share them: deleting or "
+                + "replacing a large object in one can destroy it in the other. Pass --leave-segments to `swift`."
+            Terminal.say(warning.escapedForTerminal)
+        }
         access.show(
             JSONValue(fields: ["name": new.bucket, "parent": snapshots.name, "snapshot": snapshot]),
             or: "Created the bucket \(new.bucket), a fork of \(snapshots.name)\(snapshot.map { " at \($0)" } ?? "").")

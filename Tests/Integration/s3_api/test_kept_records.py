@@ -124,6 +124,23 @@ class KeptRecordTests(SnapshotTestCase):
         upload.complete()
         self.assertEqual((read(fork, "o"), self.keys()), (b"part", []))
 
+    def test_a_fork_that_is_not_deleted_after_all_keeps_the_parts_of_an_upload(self):
+        upload = Upload(self.bucket, "o")
+        upload.send(1, b"part")
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            for number in range(6):
+                upload.bucket = fork = self.fork(f"f{number}")
+                completion, deletion = pool.submit(upload.complete), pool.submit(fork.delete_bucket)
+                concurrent.futures.wait([completion, deletion])
+                if completion.exception() is None:
+                    self.assertIn("BucketNotEmpty", str(deletion.exception()))
+                    self.assertEqual(read(fork, "o"), b"part")
+        upload.bucket = self.fork("last")
+        upload.bucket.delete_bucket()
+        upload.bucket = self.bucket
+        upload.complete()
+        self.assertEqual(self.get("o"), b"part")
+
     def fork_with_links(self):
         """A fork whose large objects and symlink have "old", which the parent has replaced."""
         self.put("part/1", b"old")
@@ -156,6 +173,15 @@ class KeptRecordTests(SnapshotTestCase):
         fork.put_object(Key="part/1", Body=b"other")
         self.assertLinksHold(second.name)
         self.assertEqual(self.client("GET", f"/{second.name}/new").body, b"newer")
+
+    def test_an_inherited_symlink_names_the_fork(self):
+        name = self.fork_with_links().name
+        location = self.client("POST", f"/{name}/link", b"", {"X-Object-Meta-Colour": "red"}).headers["Location"]
+        self.assertTrue(location.endswith(f"/{name}/part/1"), location)
+        self.client("COPY", f"/{name}/link?symlink=get", b"", {"Destination": f"{self.name}/copy"})
+        for path in (f"/{name}/link", f"{self.container}/copy"):
+            self.assertEqual(self.client("HEAD", f"{path}?symlink=get").headers["X-Symlink-Target"], f"{name}/part/1")
+            self.assertEqual(self.client("GET", path).body, b"old")
 
     def test_a_lock_and_a_replica_have_the_segments_of_the_fork(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})

@@ -28,6 +28,7 @@ package struct SnapshotClient {
         package let forks: [Fork]
         package let base: Base?
         package let space: Int64
+        package let notIncluded: [String]?
     }
 
     /// One difference between two states of a bucket.

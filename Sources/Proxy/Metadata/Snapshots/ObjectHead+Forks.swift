@@ -57,7 +57,16 @@ extension ObjectHead {
         return ObjectName(account: account, container: pair.new, object: name.object)
     }
 
-    /// The same for the text of its static manifest.
+    /// Its symlink as clients are to see it.
+    package var meantLink: ObjectKind.Link? {
+        guard let link, hasInheritedLinks else { return link }
+        let target = meaning(of: link.target(from: account))
+        return ObjectKind.Link(
+            path: PercentEncoding.encoded(target.container + [Self.slash] + target.object), account: link.account,
+            etag: link.etag, size: link.size, largeETag: link.largeETag)
+    }
+
+    /// `meaning(of:)` for the text of its static manifest.
     func meaning(ofManifest text: [UInt8]) -> [UInt8] {
         renamed.reduce(text) { StaticManifest.moving($0, from: $1.old, to: $1.new) }
     }

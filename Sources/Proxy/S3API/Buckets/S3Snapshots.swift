@@ -35,6 +35,7 @@ enum S3Snapshots {
             }
         return request.response(json: [
             "snapshots": .array(snapshots), "forks": .array(forks), "base": base, "space": .integer(Int(space.total)),
+            "notIncluded": await notIncluded(request, permit),
         ])
     }
 
@@ -46,11 +47,16 @@ enum S3Snapshots {
             try await permit.takeSnapshot(name: name, lockedUntil: lock, renames: isTigris)
         }
         guard !isTigris else { return TigrisHeaders.response(to: request, snapshot) }
-        // Large objects and old versions in these containers change with them.
+        let others = await notIncluded(request, permit)
+        return request.response(json: view(snapshot, permit).with([JSONMember("notIncluded", others)]))
+    }
+
+    /// Large objects and old versions in these containers change with them.
+    private static func notIncluded(_ request: ProxyRequest, _ permit: BucketPermit) async -> JSONValue {
         var others: [JSONValue] = []
         for name in permit.facts?.relatedContainers ?? []
         where (try? await request.gate.container(name, in: permit.account)) != nil { others.append(text(name)) }
-        return request.response(json: view(snapshot, permit).with([JSONMember("notIncluded", .array(others))]))
+        return .array(others)
     }
 
     static func lock(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {

@@ -37,7 +37,7 @@ enum S3StoredVersion {
         headers.append("x-ringfort-written", ObjectDate(written, now: now).seconds)
         if let expiry = object.keyExpiry { headers.append("x-ringfort-expiry", Int64(clamping: expiry)) }
         if let mark = object.item(S3Item.importMark) { headers.append("x-ringfort-import", bytes: mark) }
-        if let link = object.link {
+        if let link = object.meantLink {
             headers.append("x-ringfort-kind", "symlink")
             headers.append("x-ringfort-target", bytes: link.path)
             if let account = link.account { headers.append("x-ringfort-target-account", bytes: account) }

@@ -15,7 +15,7 @@ enum SwiftObjectCopy {
         let (origin, destination) = try names(request)
         let source = try await find(origin, request)
         request.swift.copySource = source.name
-        if let link = source.head.link { return try await copyLink(link, of: source, to: destination) }
+        if let link = source.head.meantLink { return try await copyLink(link, of: source, to: destination) }
 
         let permit = try await request.gate.permit(.putObject, on: destination)
         guard source.options.wantsManifest else { return try await copyBytes(of: source, permit) }

@@ -64,7 +64,8 @@ enum SwiftObjectRead {
         if object.deleteAt > 0 { headers.append("X-Delete-At", object.deleteAt) }
         guard let url = request.swift.temporaryURL else {
             for item in object.headers where !S3Item.isOne(item.name) {
-                headers.append(MetadataItem(name: item.name, value: item.value))
+                let target = item.name == ObjectMetadata.linkTarget ? object.meantLink?.path : nil
+                headers.append(MetadataItem(name: item.name, value: target ?? item.value))
             }
             return headers
         }

@@ -20,7 +20,7 @@ enum SwiftObjectUpdate {
             let keyExpiry = given.deleteAt.take()
             object = try await update(version, with: given, keyExpiry: keyExpiry, permit)
         }
-        if let link = object.link { return redirect(along: link, permit) }
+        if let link = object.meantLink { return redirect(along: link, permit) }
         try await permit.queueForRemotes()
         return ProxyResponse(.accepted, request.htmlHeaders(), body: ByteBuffer(bytes: SwiftErrorBody.html(202)))
     }
