@@ -251,6 +251,8 @@ class RestoreTests(S3TestCase):
             self.put(key, b"bad")
         self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [EXPIRE_ALL]})
         self.assertEqual(self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "1"}).status, 204)
+        # Snapshots above their limit fail each pass of the worker, also in other tests.
+        self.addCleanup(self.client, "POST", self.container, headers={"X-Remove-Container-Meta-Quota-Bytes": "1"})
         self.assertCounts(self.restore(key="a"), restored=1)
         self.assertCounts(self.restore(prefix="a/", keep_new="true"), restored=2)
         self.assertEqual(self.diff(), [("a/3", "added"), ("b/1", "modified")])
