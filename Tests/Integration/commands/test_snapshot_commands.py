@@ -138,11 +138,14 @@ class SnapshotCommandTests(CommandTestCase):
 
     def test_doctor_reports_a_failed_run(self):
         self.take_and_damage()
-        self.schedule("create", "daily", "--snapshot", "--at", "02:30", "--keep-last", "1")
+        self.schedule("create", "daily", "--snapshot", "--at", "02:30", "--keep-last", "2")
+        taken = [self.schedule("run", "daily")["name"] for _ in range(2)]
+        self.schedule("set", "daily", "--keep-last", "1")
         run_workers(self.store, "snapshots")
         swift, quota = self.store.client(), "X-Container-Meta-Quota-Snapshot-Bytes"
         swift("POST", f"/{self.name}", headers={quota: "1"})
         self.refused("their limit is 1", "schedule", "run", "daily", "--bucket", self.name)
+        self.assertEqual(self.names(), ["good", taken[1]])
         self.assertIn("their limit is 1", self.text("schedule", "list", "--bucket", self.name))
         swift("POST", f"/{self.name}", headers={quota: "1000000"})
         self.assertIn(f"schedule has failed: daily of AUTH_admin/{self.name}", self.report().stdout)

@@ -46,7 +46,11 @@ extension BucketSnapshots {
                 lockedUntil: schedule.lockDays.map { now + Int64($0) * Timetable.secondsPerDay }, renames: true)
         } catch {
             let problem = String(error.summary.prefix(Self.maxProblemLength))
-            try? await amend(schedule.id) { present, _ in present.problem = problem }
+            try? await amend(schedule.id) { present, catalog in
+                present.problem = problem
+                // Snapshots whose locks have ended may be what is in the way. The rule keeps its numbers in any case.
+                present.prune(&catalog, at: loop.timestamps.trustedSeconds)
+            }
             throw error
         }
         try await amend(schedule.id) { present, catalog in
