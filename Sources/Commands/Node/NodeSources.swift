@@ -33,6 +33,8 @@ package final class NodeSources: ForeignSources {
         }
         return source
     }
+
+    package func isFrozen(_ id: String) -> Bool { (try? BucketSource(sealed: id, with: key))?.isOnDrives ?? false }
 }
 
 private struct Source: ForeignSource {

@@ -183,6 +183,7 @@ enum BucketCommand {
             let text = number.map { isSize ? readableSize(Int64($0)) : String($0) } ?? "none"
             rows.append((label, text, JSONMember(field, number.map(JSONValue.integer) ?? .null)))
         }
+        if let parent = bucket.parent { rows.append(("Fork of", parent, JSONMember("fork_of", .string(parent)))) }
         if let isPublic = try bucket.isPublic() {
             rows.append(("Public", isPublic ? "on" : "off", JSONMember("public", .bool(isPublic))))
         }

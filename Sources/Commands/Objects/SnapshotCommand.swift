@@ -50,8 +50,8 @@ struct SnapshotCommand: ParsableCommand {
             let overview = try snapshots.overview()
             let rows = overview.snapshots.map { snapshot -> [String] in
                 [
-                    snapshot.name, ObjectTime.shortened(snapshot.time), "\(snapshot.objects)",
-                    readableSize(snapshot.bytes), readableSize(snapshot.uniqueBytes ?? 0),
+                    snapshot.name, ObjectTime.shortened(snapshot.time), snapshot.objects.map { "\($0)" } ?? "-",
+                    snapshot.bytes.map { readableSize($0) } ?? "-", readableSize(snapshot.uniqueBytes ?? 0),
                     snapshot.schedule.map { "schedule \($0)" } ?? snapshot.origin,
                     snapshot.lockedUntil.map(ObjectTime.shortened) ?? "-",
                 ]

@@ -34,6 +34,7 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
 
         var undo: String?
         var restored = 0, deleted = 0, versions = 0, skipped = 0, disabledLifecycleRules = 0
+        var removedPolicy = false
         var failed: [Failure] = []
         var changedSettings: [String] = []
 
@@ -44,6 +45,7 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
             versions += page.versions
             skipped += page.skipped
             disabledLifecycleRules += page.disabledLifecycleRules
+            removedPolicy = removedPolicy || page.removedPolicy
             failed += page.failed
             changedSettings = Set(changedSettings + page.changedSettings).sorted()
         }
@@ -57,10 +59,10 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
 
     func run(_ snapshots: SnapshotClient) throws {
         let snapshot = try snapshots.snapshot(named: name)
-        if dryRun { return try rehearse(snapshots) }
+        if dryRun { return try rehearse(snapshots, snapshot) }
         if confirmation.isNeeded {
             var counts = ""
-            // The policy that is to be repaired may forbid the comparison.
+            // The right to restore does not include that to list.
             do { counts = try plan(snapshots) { _, _ in } + " " } catch  where SnapshotClient.isDenial(error) {}
             let subject = "s3://\(snapshots.name)/\(prefix ?? key ?? "")"
             try confirmation.ask(
@@ -68,16 +70,27 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
                 warning: counts + "A new snapshot will keep the present state.")
         }
         let outcome = try restore(snapshots)
+        if outcome.undo == nil, outcome.failed.isEmpty, !outcome.removedPolicy { try requireMatch(snapshots, snapshot) }
         if access.json { print(ValueEncoder.encode(outcome).text) } else { report(outcome, bucket: snapshots.name) }
         guard outcome.failed.isEmpty else { throw CommandError("\(outcome.failed.count) could not be restored") }
     }
 
-    private func rehearse(_ snapshots: SnapshotClient) throws {
+    /// A restore that changes nothing may have a misspelled key.
+    private func requireMatch(_ snapshots: SnapshotClient, _ snapshot: SnapshotClient.Snapshot) throws {
+        guard let text = prefix ?? key, snapshots.lacks(text, isPrefix: key == nil, alsoIn: snapshot) else { return }
+        let subject = key == nil ? "a key that begins with" : "the key"
+        throw CommandError("neither the snapshot nor the bucket has \(subject) \(text)")
+    }
+
+    private func rehearse(_ snapshots: SnapshotClient, _ snapshot: SnapshotClient.Snapshot) throws {
         var all: [JSONValue] = []
+        var hasChanges = false
         let summary = try plan(snapshots) { change, action in
+            hasChanges = true
             guard access.json else { return print(change.line(action)) }
             all.append(JSONValue(fields: ["key": change.key, "action": action, "size": change.size]))
         }
+        if !hasChanges { try requireMatch(snapshots, snapshot) }
         access.show(.array(all), or: summary)
     }
 
@@ -120,10 +133,12 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
         if outcome.disabledLifecycleRules > 0 {
             lines.append("Disabled \(outcome.disabledLifecycleRules) expiring lifecycle rule(s).")
         }
-        if !outcome.changedSettings.isEmpty {
+        if outcome.removedPolicy { lines.append("Removed the bucket's policy. If it had one before, set that again.") }
+        let settings = outcome.changedSettings.filter { $0 != "policy" || !outcome.removedPolicy }
+        if !settings.isEmpty {
             lines.append(
                 "These settings have changed since the snapshot, and are not restored: "
-                    + "\(outcome.changedSettings.joined(separator: ", ")). "
+                    + "\(settings.joined(separator: ", ")). "
                     + "Check them with: ringfort bucket show \(Quoting.shell(bucket))")
         }
         for line in lines { print(line.escapedForTerminal) }

@@ -10,6 +10,9 @@ package protocol ForeignSources: Sendable {
     var keys: ObjectKeys? { get }
 
     func source(_ id: String) throws -> any ForeignSource
+
+    /// Whether the source cannot change unnoticed. It follows from the id alone, and does not block.
+    func isFrozen(_ id: String) -> Bool
 }
 
 /// A bucket at another store, or on a stopped MinIO's drives. Any number of threads may use it.

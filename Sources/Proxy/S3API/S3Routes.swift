@@ -68,7 +68,7 @@ extension S3Route {
         S3Route(.put, "snapshots", .bucket(.createSnapshot, S3Snapshots.create)),
         S3Route(.post, "snapshots", .bucket(.lockSnapshot, S3Snapshots.lock)),
         S3Route(.delete, "snapshots", .bucket(.deleteSnapshot, S3Snapshots.delete)),
-        S3Route(.get, "snapshot-diff", .bucket(.listVersions, S3Snapshots.diff)),
+        S3Route(.get, "snapshot-diff", .bucket(.listSnapshots, S3Snapshots.diff)),
         S3Route(.post, "snapshot-restore", .bucket(.restoreSnapshot, S3Snapshots.restore)),
         S3Route(.get, "snapshot-schedules", .bucket(.listSnapshots, S3Snapshots.listSchedules)),
         S3Route(.put, "snapshot-schedules", .bucket(.deleteSnapshot, S3Snapshots.createSchedule)),

@@ -169,7 +169,7 @@ class DriveTests(unittest.TestCase):
             for delimiter in ("", "/")
         }
 
-    def serve(self, *source):
+    def serve(self, *source, is_frozen):
         """Clients see the same before and after the fill, and it leaves their changes alone."""
         self.assertEqual(self.workers("pause").returncode, 0)
         self.assertIn("serves files, history, locked from it", self.migrate(*source, "--serve"))
@@ -190,16 +190,28 @@ class DriveTests(unittest.TestCase):
         keys = [row[0] for row in changed[1]["list_objects_v2", "files", ""]]
         self.assertEqual(keys, sorted(place["Key"] for place in self.written if place["Bucket"] == "files"))
         self.assertIn("Pass --serve again", self.migrate(*source, status=1))
+        data = ("--data", self.store.data)
+        for name in ("AUTH_admin/files", "AUTH_admin/files/blocks"):
+            done = run("verify", name, *data)
+            self.assertEqual((done.returncode, "is being filled" in done.stderr), (1, True), name)
+        if is_frozen:
+            self.assertEqual(run("bucket", "snapshot", "create", "files", "early", *data).returncode, 0)
+            self.assertRegex(run("bucket", "snapshot", "list", "files", *data).stdout, r"early .* - +- +0 B")
+            self.assertEqual(run("bucket", "snapshot", "delete", "files", "early", "--yes", *data).returncode, 0)
+        else:
+            for words in (("snapshot", "create", "files"), ("fork", "files", "trial")):
+                self.assertIn("a store that can change", run("bucket", *words, *data).stderr)
 
         self.workers("resume")
         self.assertEqual(self.workers("run", "--wait").returncode, 0)
         self.assertIn("No bucket needs the source any more", self.migrate(*source, "--serve"))
+        self.assertEqual(run("bucket", "snapshot", "create", "files", *data).returncode, 0)
         return changed
 
     def test_drives_are_served_while_they_are_copied(self):
         self.start(2025, 4)
         self.fill_and_stop()
-        changed = self.serve(*self.drives)
+        changed = self.serve(*self.drives, is_frozen=True)
         self.migrate(*self.drives, "--serve", "--delete-source")
         self.assertEqual(files(self.drives), {})
         self.assertEqual((self.state(self.new, self.store.port), self.listings()), changed)
@@ -212,7 +224,7 @@ class DriveTests(unittest.TestCase):
         self.old.delete_object(**self.written.pop(2))
         self.expected = self.state(self.old, self.minio.port)
         source = (f"http://127.0.0.1:{self.minio.port}", "--skip", "unlisted-keys")
-        changed = self.serve(*source)
+        changed = self.serve(*source, is_frozen=False)
         stored = b"".join(path.read_bytes() for path in self.store.data.glob("devices/**/*") if path.is_file())
         self.assertNotIn(ROOT[1].encode(), stored)
 
@@ -225,7 +237,7 @@ class DriveTests(unittest.TestCase):
         self.workers("run", "--wait")
         self.assertIn("its source has changed", run("doctor", "--data", self.store.data).stdout)
         self.assertIn("s3://busy/: the source has changed", self.migrate(*source, "--serve", status=1))
-        self.assertIn("the changes that the source of busy", self.migrate(source[0], "--accept-loss"))
+        self.assertIn("comes from the source as it is now", self.migrate(source[0], "--accept-loss"))
         self.minio.kill()
         with self.assertRaisesRegex(ClientError, "503"):
             self.new.head_object(Bucket="busy", Key="absent")

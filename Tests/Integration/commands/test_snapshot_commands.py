@@ -74,6 +74,10 @@ class SnapshotCommandTests(CommandTestCase):
         self.command("cp", "-r", f"{self.url}-f/", "fork")
         self.assertEqual(self.files("fork"), BEFORE | {"b": b"one"})
         self.assertIn(f"{self.name}-f is a fork of good.", self.text("bucket", "snapshot", "list", self.name))
+        self.assertEqual(self.json("bucket", "show", f"{self.name}-f")["fork_of"], self.name)
+        self.assertNotIn("fork_of", self.json("bucket", "show", self.name))
+        done = ringfort("verify", f"AUTH_admin/{self.name}--at-good", "--data", self.store.data, check=False)
+        self.assertIn(f"with its bucket: verify AUTH_admin/{self.name}", done.stderr)
 
     def test_restore_an_object_a_folder_and_the_bucket_and_undo_it(self):
         damaged = self.take_and_damage()
@@ -92,6 +96,10 @@ class SnapshotCommandTests(CommandTestCase):
         self.assertEqual(self.objects(), BEFORE | {ODD: b"new"})
         self.assertIn("deleted 1", self.text("bucket", "snapshot", "restore", self.name, "good"))
         self.assertEqual(self.objects(), BEFORE)
+        for option, known in (("--key", "a/2"), ("--prefix", "a/")):
+            self.assertEqual(self.snapshot("restore", "good", option, known)["restored"], 0)
+        for words in (("--key", "a/"), ("--prefix", "typo"), ("--key", "typo", "--dry-run")):
+            self.refused("neither the snapshot nor", "bucket", "snapshot", "restore", self.name, "good", *words)
         self.snapshot("restore", undo)
         self.assertEqual(self.objects(), damaged)
 
@@ -207,8 +215,11 @@ class SnapshotCommandTests(CommandTestCase):
 
         self.variables = owner
         self.assertEqual(self.schedule("list"), schedules)
+        self.assertEqual(len(self.snapshot("diff", name)), 4)
+        self.assertEqual(len(self.snapshot("restore", name, "--remove-policy", "--dry-run")), 4)
         restore = Terminal(self, "bucket", "snapshot", "restore", self.name, name, "--remove-policy")
-        self.assertEqual(restore.expect("[y/N]", "y\n").expect("Restored 4").finish(), 0)
+        restore.expect("[y/N]", "y\n").expect("Removed the bucket's policy")
+        self.assertEqual(restore.finish(), 0)
         self.assertEqual(self.objects(), BEFORE)
 
 

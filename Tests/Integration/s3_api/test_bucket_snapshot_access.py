@@ -269,6 +269,17 @@ class RightsTests(SnapshotTestCase):
         self.bucket.put_bucket_policy(Policy=policy, ConfirmRemoveSelfBucketAccess=True)
         self.assertEqual(self.names(), ["one", "own1", "own2"])
         self.send("DELETE", "name=one", 403)
+        self.send("GET", "from=one", subresource="snapshot-diff")
+        rescuer = self.user("rescuer", self.on_bucket(["s3:ListBucketVersions", "ringfort:RestoreSnapshot"]))
+        self.send("GET", "from=one", by=rescuer, subresource="snapshot-diff")
+        self.send("GET", "from=one", 403, by=key, subresource="snapshot-diff")
+
+    def test_a_key_that_cannot_delete_snapshots_leaves_room(self):
+        key = self.user("busy", self.on_bucket("s3:*"))
+        for number in range(100):
+            self.take(f"s{number}", by=key)
+        self.assertIn("right to delete", self.send("PUT", "name=more", 409, by=key))
+        self.take("owners")
 
     def test_reading_needs_the_right_to_old_versions_too(self):
         self.put("o", b"old", ACL="public-read")

@@ -193,8 +193,7 @@ enum Guard: CaseIterable {
         case .deny:
             unless(!isForSignersAccount && !door.line.hasSuffix(" /"), "There is no bucket to have a policy.")
                 ?? unless(
-                    !["S3 GET bucket?snapshots", "S3 GET bucket?snapshot-schedules", "S3 POST bucket?snapshot-restore"]
-                        .contains(door.route),
+                    !door.route.hasPrefix("S3 GET bucket?snapshot") && door.route != "S3 POST bucket?snapshot-restore",
                     "A new policy must not keep the owner from a restore.")
         case .readOnly: unless(door.isWrite, "It only reads.")
         case .byteQuota: unless(storesBytes, "It stores no bytes of an object.")

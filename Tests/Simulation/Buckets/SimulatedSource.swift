@@ -23,6 +23,7 @@ final class SimulatedSource: ForeignSource, @unchecked Sendable {
         var keys: ObjectKeys? { BucketCluster.keys }
 
         func source(_ id: String) -> any ForeignSource { source }
+        func isFrozen(_ id: String) -> Bool { true }
     }
 
     private struct Cursor: ForeignCursor {

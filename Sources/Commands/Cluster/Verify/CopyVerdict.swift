@@ -44,6 +44,8 @@ struct VerifySums {
     var unreadListings = 0
     /// Objects that need another one which is missing, has changed, or has a copy that is not ok.
     var affected = 0
+    /// Buckets whose objects may still be in a source outside the store.
+    var fillingBuckets = 0
 
     mutating func add(_ verdicts: [CopyVerdict]) {
         objects += 1
@@ -53,5 +55,5 @@ struct VerifySums {
     subscript(verdict: CopyVerdict) -> Int { copies[verdict] ?? 0 }
 
     var total: Int { copies.values.reduce(0, +) }
-    var isSound: Bool { self[.ok] == total && unreadListings == 0 && affected == 0 }
+    var isSound: Bool { self[.ok] == total && unreadListings == 0 && affected == 0 && fillingBuckets == 0 }
 }

@@ -46,7 +46,15 @@ package final class Verification {
         case (let container?, let object?): isKnown = try verification.key(ObjectName(path.account, container, object))
         }
         // A listing that nobody could read says nothing about what there is.
-        guard isKnown || verification.report.sums.unreadListings > 0 else { throw CommandError("there is no \(path)") }
+        guard isKnown || verification.report.sums.unreadListings + verification.report.sums.fillingBuckets > 0 else {
+            if let (bucket, snapshot) = path.container.flatMap(SnapshotName.split),
+                try verification.bucketHead(path.account, bucket)?.snapshots.snapshot(addressedAs: snapshot) != nil
+            {
+                let name = String(decoding: path.account + "/".utf8 + bucket, as: UTF8.self)
+                throw CommandError("a snapshot is checked with its bucket: verify \(name)")
+            }
+            throw CommandError("there is no \(path)")
+        }
         verification.report.finish()
         return verification.report.sums.isSound
     }
@@ -59,6 +67,9 @@ package final class Verification {
     private func container(_ account: [UInt8], _ container: [UInt8]) throws -> Bool {
         guard walked.insert([account, container]).inserted else { return true }
         let isKnown = try rows(.container, account, container).forEach { _ = try object($0, account, container) }
+        if isKnown, try bucketHead(account, container)?.base?.isForeign == true {
+            report.addFilling(account, container)
+        }
         // Most of a fork is in its parent, which its account may no longer list.
         guard let parent = try bucketHead(account, container)?.base?.parent else { return isKnown }
         if try missesSnapshot(parent) {
@@ -83,6 +94,7 @@ package final class Verification {
             others.prefix = prefix
             _ = try others.forEach { if try object($0, name.account, name.container).exists { exists = true } }
         }
+        if container?.base?.isForeign == true { report.addFilling(name.account, name.container) }
         guard let parent = container?.base?.parent, depth < BucketBase.maxDepth else { return exists }
         return try key(ObjectName(parent.account, parent.container, name.object), depth: depth + 1) || exists
     }

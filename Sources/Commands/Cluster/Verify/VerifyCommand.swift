@@ -13,7 +13,8 @@ struct VerifyCommand: ParsableCommand {
 
             It also verifies an object's versions and what it points to, in any container: parts, a body in another \
             storage policy, segments and symlink targets. If one of those is not ok, missing or replaced, the object \
-            is printed as affected, and the exit code is 1.
+            is printed as affected, and the exit code is 1. It is also 1 for a bucket that a migration is still \
+            filling, because its source is not checked.
 
             Examples:
               ringfort verify AUTH_admin --data ./data

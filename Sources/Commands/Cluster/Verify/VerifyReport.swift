@@ -59,11 +59,18 @@ final class VerifyReport {
         complain("the listing of \(name) on \(self.name(device)) is \(verdict.rawValue)")
     }
 
+    func addFilling(_ account: [UInt8], _ container: [UInt8]) {
+        sums.fillingBuckets += 1
+        let name = ObjectName(account, container, []).label
+        complain("\(name) is being filled: what has not been copied from its source is not checked")
+    }
+
     func finish() {
         if json {
             let totals = JSONValue(fields: ["objects": sums.objects, "copies": sums.total])
                 .with(CopyVerdict.allCases.map { JSONMember($0.rawValue, .integer(sums[$0])) })
                 .adding(["unread_listings": sums.unreadListings, "affected": sums.affected])
+                .with(sums.fillingBuckets > 0 ? [JSONMember("filling_buckets", .integer(sums.fillingBuckets))] : [])
             if isFirst { print(separator) }
             print("],\n\"sums\": \(totals.text)}")
         } else {
@@ -71,6 +78,9 @@ final class VerifyReport {
             print("\(sums.objects) objects, \(sums.total) copies: \(states)")
             if sums.affected > 0 { print("\(sums.affected) objects point to data that is not ok") }
             if sums.unreadListings > 0 { print("\(sums.unreadListings) replicas of listings could not be read") }
+            if sums.fillingBuckets > 0 {
+                print("\(sums.fillingBuckets) buckets are being filled, and not fully checked")
+            }
         }
         Terminal.flush()
     }

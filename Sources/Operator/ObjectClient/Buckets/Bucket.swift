@@ -64,6 +64,9 @@ package struct Bucket {
         }
     }
 
+    /// The bucket that this fork still reads from. `nil` also if that cannot be found out.
+    package var parent: String? { try? SnapshotClient(location, client).overview().base?.bucket }
+
     /// False also if its versions cannot be listed.
     package var isKnownToBeEmpty: Bool {
         (try? HistoryCursor(location, at: client, listsVersions: true)).map { $0.key == nil } ?? false

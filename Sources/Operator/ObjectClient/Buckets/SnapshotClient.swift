@@ -1,6 +1,7 @@
 import HTTPClient
 package import JSON
 import LocalNode
+import S3Protocol
 
 /// The requests about a bucket's snapshots, forks and schedules. See Documentation/reference/snapshots-api.md.
 package struct SnapshotClient {
@@ -8,8 +9,7 @@ package struct SnapshotClient {
     package struct Snapshot: Decodable {
         package let name, bucket, time, origin: String
         package let schedule, lockedUntil: String?
-        package let objects, bytes: Int64
-        package let uniqueBytes: Int64?
+        package let objects, bytes, uniqueBytes: Int64?
         package let notIncluded: [String]?
     }
 
@@ -65,6 +65,17 @@ package struct SnapshotClient {
             throw CommandError("the bucket \(bucket.name) has no snapshot \(name). See: \(list)")
         }
         return snapshot
+    }
+
+    /// Whether neither the bucket nor the snapshot has this key, or one with this prefix. False if that is not known.
+    package func lacks(_ key: String, isPrefix: Bool, alsoIn snapshot: Snapshot) -> Bool {
+        [name, snapshot.bucket].allSatisfy { name in
+            let query = ["prefix": key, "max-keys": "1"]
+            let request = S3Request("GET", S3Location(bucket: name), query: query)
+            guard let page = try? bucket.client.document("ListBucketResult", request) else { return false }
+            guard let first = page.child("Contents") else { return page.string("IsTruncated") != "true" }
+            return !isPrefix && first.child("Key")?.text.elementsEqual(key.utf8) == false
+        }
     }
 
     /// Leaves out the parameters that are `nil`. An empty response is null.

@@ -38,6 +38,8 @@ package struct BucketSource: Codable, Equatable, Sendable {
     /// Whether the source is lost and given up, so that it counts as empty.
     package var isAbandoned = false
 
+    package var isOnDrives: Bool { endpoint == nil }
+
     private static let format = JSONFile("a bucket's source", version: 1)
     private static let purpose = "bucket sources"
 

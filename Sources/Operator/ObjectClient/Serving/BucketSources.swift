@@ -97,7 +97,9 @@ package struct BucketSources: Sendable {
             do {
                 let digest = try SourceBucket(source).survey(inPages: true, progress: progress).digest
                 if digest != source.digest ?? digest {
-                    lost.append("the changes that the source of \(bucket) has had")
+                    lost.append(
+                        "the earlier state of the source of \(bucket) (what is not yet copied comes from the source "
+                            + "as it is now, and what is copied may lack its changes)")
                     source.digest = digest
                 }
                 if source.endpoint == nil { source.revision = try MinIOVolume(source.drives).revision() }

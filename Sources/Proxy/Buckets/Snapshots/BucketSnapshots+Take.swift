@@ -57,7 +57,8 @@ extension BucketSnapshots {
                 var snapshot = Snapshot(
                     name: "", number: catalog.epoch, time: loop.timestamps.next(after: previous), origin: origin)
                 (snapshot.objects, snapshot.bytes) = ((counted ?? state).count, (counted ?? state).bytes)
-                try catalog.requireRoom(for: origin)
+                if head.base?.isForeign == true { snapshot.bytes = Snapshot.unknownBytes }
+                try catalog.requireRoom(for: origin, mayDelete: mayDelete)
                 try complete(&snapshot, &catalog)
                 catalog.snapshots.append(snapshot)
                 catalog.epoch += 1
@@ -121,6 +122,11 @@ extension BucketSnapshots {
         try requireUpgrade()
         try requireStrongConsistency(head)
         guard TransferMark(of: head) == nil else { throw TransferMark.refusal }
+        if origin != .restore, case .foreign(let id)? = head.base, loop.foreignSources?.isFrozen(id) != true {
+            throw OperationError(
+                .conflict,
+                "The bucket is being filled from a store that can change. Take snapshots and forks after that.")
+        }
         guard origin != .restore, !head.snapshots.snapshots.isEmpty else { return }
         let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: head.account))
         try SnapshotSpace.refusal(of: head, account: account.head).check()

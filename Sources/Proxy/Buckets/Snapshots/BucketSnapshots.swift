@@ -10,6 +10,8 @@ package struct BucketSnapshots {
     let table: TableTarget
     /// The counts for a new snapshot, where the bucket's own sums lack those of its base.
     var counted: TableState?
+    /// Whether whoever takes a snapshot may also delete them.
+    var mayDelete = true
 
     /// Object lock has the same limit.
     private static let maxLockSeconds: Int64 = 36_500 * 86_400
@@ -135,6 +137,8 @@ package struct BucketSnapshots {
 extension SnapshotCatalog {
     /// For users, and as many again for schedules.
     package static let maxSnapshots = 150
+    /// The rest is kept for those who may delete snapshots.
+    static let maxUnprivilegedSnapshots = 100
     /// The oldest makes room for a new one.
     package static let maxRestoreSnapshots = 16
     package static let maxForks = 100
@@ -142,7 +146,7 @@ extension SnapshotCatalog {
 
     func index(of name: String) -> Int? { snapshot(addressedAs: name).flatMap { snapshots.firstIndex(of: $0) } }
 
-    func requireRoom(for origin: Snapshot.Origin) throws(OperationError) {
+    func requireRoom(for origin: Snapshot.Origin, mayDelete: Bool = true) throws(OperationError) {
         let count: Int
         switch origin {
         case .restore: return
@@ -151,6 +155,11 @@ extension SnapshotCatalog {
             throw OperationError(.conflict, "A bucket has at most \(Self.maxForks) forks. Delete one first.")
         case .user: count = visible.count { $0.origin == .user }
         case .schedule: count = visible.count { if case .schedule = $0.origin { true } else { false } }
+        }
+        guard mayDelete || count < Self.maxUnprivilegedSnapshots else {
+            let limit = Self.maxUnprivilegedSnapshots
+            throw OperationError(
+                .conflict, "More than \(limit) snapshots need the right to delete them. Delete one first.")
         }
         guard count >= Self.maxSnapshots else { return }
         let kind = origin == .user ? "" : "scheduled "

@@ -16,9 +16,10 @@ extension AccessDecision {
         guard bucket?.policy != nil || requester.policies != nil, let name = access.name else { return .silent }
         if requester.isRecovery, bucket?.isOpen(toRecovery: true) == true { return .silent }
         let conditions = try storedConditions(access, name, bucket, requester, facts)
-        func question(by principal: PolicyCaller?) -> PolicyQuestion {
+        let action = (access.action.isPrivileged ? PolicyQuestion.privilegedPrefix : "s3:") + name
+        func question(by principal: PolicyCaller?) -> PolicyQuestion { question(by: principal, about: action) }
+        func question(by principal: PolicyCaller?, about action: String) -> PolicyQuestion {
             let resource = (access.bucket ?? []) + (access.key.map { [UInt8(ascii: "/")] + $0 } ?? [])
-            let action = (access.action.isPrivileged ? PolicyQuestion.privilegedPrefix : "s3:") + name
             var question = PolicyQuestion(action: action, resource: resource, caller: principal) { key in
                 conditions(key) ?? context.conditionValues(key, action: name, by: principal)
             }
@@ -33,6 +34,15 @@ extension AccessDecision {
         }
         let skipsBucket = access.action.outlastsPolicy && (access.action.isPrivileged || requester.owns(access.account))
         let verdict = combine(question, name, access.account, skipsBucket ? nil : bucket, requester)
+        // Nor does it hide the snapshots from another user who may restore them.
+        if verdict == .denied, access.action.outlastsPolicy, !skipsBucket,
+            requester.policies?.judge(
+                question(by: requester.principal, about: PolicyQuestion.privilegedPrefix + "RestoreSnapshot"))
+                == .allowed,
+            combine(question, name, access.account, nil, requester) == .allowed
+        {
+            return .allowed
+        }
         let isRepair =
             access.action.repairsPolicy && requester.policies == nil && requester.owns(access.account)
             && bucket?.head.item(S3Item.policyBindsOwner) == nil

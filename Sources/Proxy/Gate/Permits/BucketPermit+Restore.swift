@@ -9,8 +9,10 @@ extension BucketPermit {
         from snapshot: Snapshot, to later: Snapshot?, prefix: [UInt8], ofVersions: Bool, after marker: [UInt8],
         limit: Int
     ) async throws -> (changes: [SnapshotDiff.Change], next: [UInt8]?) {
-        try await require([.listSnapshot])
         let bucket = ContainerFacts(of: table.hash, head: try await readHead())
+        // Whoever may restore a snapshot may see what that would change.
+        let rights = [snapshot, later ?? snapshot].flatMap { rightsToRestore($0, in: bucket.head) }
+        if try await !allows([.restoreSnapshot] + rights) { try await require([.listVersions, .listSnapshot]) }
         let diff = SnapshotDiff(
             loop: loop, before: bucket.viewing(snapshot), after: later.map(bucket.viewing) ?? bucket,
             selection: .prefix(prefix))

@@ -20,17 +20,34 @@ extension BucketPermit {
         guard let snapshot = head.snapshots.snapshot(addressedAs: name) else { return nil }
         guard action.effect == .restore else { return snapshot }
         request.auditedChanges = "snapshot=\(snapshot.name)"
-        // A later policy may be part of the damage.
-        if head.metadata.contains(where: { $0.name == S3Item.policy && $0.timestamp <= snapshot.time }) {
-            try await require([.restoreSnapshotUnderPolicy])
-        }
+        try await require(rightsToRestore(snapshot, in: head))
         return snapshot
+    }
+
+    /// Besides `restoreSnapshot`. A later policy may be part of the damage.
+    func rightsToRestore(_ snapshot: Snapshot, in head: TableHead) -> [AccessAction] {
+        let isBound = head.metadata.contains { $0.name == S3Item.policy && $0.timestamp <= snapshot.time }
+        return isBound ? [.restoreSnapshotUnderPolicy] : []
+    }
+
+    func allows(_ others: [AccessAction]) async throws -> Bool {
+        do { try await require(others) } catch let error as OperationError
+            where error.kind == .forbidden || error.kind == .unauthenticated
+        {
+            return false
+        }
+        return true
     }
 
     /// See `BucketSnapshots.take`.
     package func takeSnapshot(name: String?, lockedUntil: Int64?, renames: Bool) async throws -> Snapshot {
         if lockedUntil != nil { try await require([.lockSnapshot]) }
-        return try await take { try await $0.take(name: name, lockedUntil: lockedUntil, renames: renames) }
+        let mayDelete = try await allows([.deleteSnapshot])
+        return try await take {
+            var snapshots = $0
+            snapshots.mayDelete = mayDelete
+            return try await snapshots.take(name: name, lockedUntil: lockedUntil, renames: renames)
+        }
     }
 
     /// For `deleteSnapshot`, since the new snapshot pushes old ones out.

@@ -30,6 +30,7 @@ package enum BucketBase: Equatable, Sendable {
     package static var removal: ObjectHead.Header { ObjectHead.Header(name: item, value: []) }
 
     package var parent: Parent? { if case .snapshot(let parent) = self { parent } else { nil } }
+    package var isForeign: Bool { if case .foreign = self { true } else { false } }
 
     package var header: ObjectHead.Header {
         var buffer = ByteBuffer()

@@ -34,6 +34,9 @@ package struct Snapshot: Equatable, Sendable {
     package var bytes: Int64 = 0
     package var forks: [Fork] = []
 
+    /// Its `bytes` if the bucket was being filled from outside the store. `objects` may then be too low.
+    package static let unknownBytes: Int64 = -1
+
     package init(name: String, number: UInt64, time: Timestamp, origin: Origin = .user) {
         self.name = name
         self.number = number

@@ -83,12 +83,12 @@ package struct Listings {
     {
         if let number = table.snapshot {
             guard let snapshot = head.snapshots.snapshot(number: number) else { throw BucketSnapshots.missing }
-            return (snapshot.objects, snapshot.bytes)
+            return (snapshot.objects, max(0, snapshot.bytes))
         }
         guard let parent = head.base?.parent else { return (state.count, state.bytes) }
         let target = TableTarget(cluster: loop.cluster, account: parent.account, container: parent.container)
         let base = try await loop.replicas.read(target).head?.snapshots.snapshot(number: parent.number)
-        return (state.count &+ (base?.objects ?? 0), state.bytes &+ (base?.bytes ?? 0))
+        return (state.count &+ (base?.objects ?? 0), state.bytes &+ max(0, base?.bytes ?? 0))
     }
 
     /// A page of one container's rows as they are stored.

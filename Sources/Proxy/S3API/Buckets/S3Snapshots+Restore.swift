@@ -48,11 +48,12 @@ extension S3Snapshots {
 
         let head = try await permit.readHead()
         let changed = head.settings(changedSince: snapshot)
-        var disabled = 0
+        var (disabled, hasRemovedPolicy) = (0, false)
         if given.isEmpty {
             if removesPolicy, changed.contains("policy"), head.item(S3Item.policy) != nil {
                 try await permit.requireRightToRemoveLaterPolicy()
                 try await permit.setItem(S3Item.policy, [])
+                hasRemovedPolicy = true
             }
             if !keepsLifecycle, changed.contains("lifecycle") { disabled = try await disableExpiry(in: head, permit) }
         }
@@ -69,7 +70,8 @@ extension S3Snapshots {
             json: JSONValue(omittingNil: [
                 "undo": page.undo?.name, "restored": page.restored, "deleted": page.deleted, "versions": page.versions,
                 "skipped": page.skipped, "failed": failures, "changedSettings": changed,
-                "disabledLifecycleRules": disabled, "next": page.next.map { token($0.token) },
+                "disabledLifecycleRules": disabled, "removedPolicy": hasRemovedPolicy,
+                "next": page.next.map { token($0.token) },
             ]))
     }
 

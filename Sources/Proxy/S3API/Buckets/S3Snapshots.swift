@@ -121,12 +121,15 @@ enum S3Snapshots {
             case .restore: ("restore", nil)
             case .fork: ("fork", nil)
             }
+        func count(_ value: Int64) -> JSONValue {
+            snapshot.bytes == Snapshot.unknownBytes ? .null : .integer(Int(value))
+        }
         return [
             "name": .string(snapshot.name), "bucket": text(SnapshotName.address(of: snapshot, in: permit.name)),
             "number": .integer(Int(clamping: snapshot.number)), "version": .string(snapshot.version),
             "time": time(snapshot.time), "origin": .string(origin), "schedule": JSONValue(schedule),
             "lockedUntil": snapshot.lockedUntil.map { text(SwiftTimestamp.s3(seconds: $0)) } ?? .null,
-            "objects": .integer(Int(snapshot.objects)), "bytes": .integer(Int(snapshot.bytes)),
+            "objects": count(snapshot.objects), "bytes": count(snapshot.bytes),
         ]
     }
 
