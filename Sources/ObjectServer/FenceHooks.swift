@@ -5,7 +5,7 @@ package import StorageWire
 /// What devices leave to the layers above in a container that has a fence, because snapshots may need its records.
 package struct FenceHooks: Sendable {
     /// Whether all nodes understand stamps.
-    private let hasStamps: @Sendable () -> Bool
+    let hasStamps: @Sendable () -> Bool
     /// The epoch in which a record was written; `nil` for one that no snapshot includes.
     let epoch: @Sendable (ObjectHead) -> UInt64?
     /// Starts to make the failed write that one device has a write of the present epoch.

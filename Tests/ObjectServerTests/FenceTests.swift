@@ -133,6 +133,25 @@ struct FenceTests {
         try await cluster.close()
     }
 
+    /// The first device may have acknowledged the second one's version, and then taken one more write.
+    @Test(arguments: [0, 1, nil] as [Int64?])
+    func aReplicaWithANewerVersionIsNoWitnessAgainstAnOlderOne(epoch: Int64?) async throws {
+        let cluster = try ReplicaCluster(
+            devices: 3, partPower: 4, fenceHooks: Calls().hooks,
+            beforeStart: { try? $0.fences.raise([Self.container: 1]) })
+        Self.store(epoch: 0, at: 10, on: [2], cluster)
+        Self.store(epoch: 0, at: 20, on: [1], cluster)
+        Self.store(epoch: epoch, at: 30, on: [0], cluster)
+        let fetch = FetchObjects(device: 2, source: 1, policy: 0, hashes: [Self.key.hash])
+        guard case .replication(let reply) = try await cluster.ask(.replication(.fetch(fetch)), on: 2) else {
+            throw StorageFailure(.malformed)
+        }
+        #expect(reply == .fetched([epoch != 1]))
+        if epoch == 1 { try await cluster.replicators[2]?.runPass().get() }
+        #expect(try Self.times(cluster)[2] == (epoch == 1 ? 30 : 20))
+        try await cluster.close()
+    }
+
     @Test func theExpirerLeavesAFencedContainerToItsHook() async throws {
         let calls = Calls()
         let cluster = try ReplicaCluster(devices: 3, partPower: 4, fenceHooks: calls.hooks)

@@ -42,6 +42,10 @@ struct FenceCall: Sendable {
     private func replyAfterWrites(below fence: ContainerEpoch, _ ringsVersion: UInt64) {
         if !log.fences.hasWrites(to: fence.container, below: fence.epoch) {
             guard checkRings(ringsVersion) else { return }
+            // Its proxy writes without stamps, so the sender has to wait for the leases.
+            guard server.fenceHooks?.hasStamps() ?? true else {
+                return call.reply(.failed(StorageFailure(.busy, "the node takes the upgrade for unfinished")))
+            }
             let own = ContainerEpoch(container: fence.container, epoch: log.fences.fence(of: fence.container))
             return call.reply(response([own]))
         }

@@ -44,14 +44,16 @@ extension ObjectFetcher {
             server.ask($0, key, .version, within: Self.screenTimeout, on: eventLoop)
         }
         EventLoopFuture.whenAllSucceed(asked, on: eventLoop).assumeIsolated().whenSuccess { [self] replies in
-            let others = replies.compactMap(\.self).filter { $0.order != offer.order }
-            guard others.contains(where: { $0.device == device && $0.order < offer.order }),
-                Quorum(replicas: primaries.count).isMajority(others.count)
-            else { return then(nil) }
-            findHead(head, of: key, among: others).assumeIsolated().whenSuccess { [self] head in
+            let older = replies.compactMap(\.self).filter { $0.order < offer.order }
+            let newer = replies.compactMap(\.self).filter { offer.order < $0.order }.max { $0.order < $1.order }
+            guard older.contains(where: { $0.device == device }) else { return then(nil) }
+            guard Quorum(replicas: primaries.count).isMajority(older.count) else {
+                guard let newer, newer.object != nil else { return then(nil) }
+                return prefer(newer, to: offer, on: device, log, then: then)
+            }
+            findHead(head, of: key, among: older).assumeIsolated().whenSuccess { [self] head in
                 guard let head, let fence = fence(against: offer, head, device, log) else { return then(nil) }
-                // A newer version is fetched from its own device.
-                if others.allSatisfy({ $0.order < offer.order }) {
+                if newer == nil {
                     let address = ObjectAddress(device: offer.source, policy: key.policy, hash: key.hash)
                     server.fenceHooks?.adopt(head, address, fence)
                 }
@@ -60,12 +62,38 @@ extension ObjectFetcher {
         }
     }
 
+    /// A replica with a newer version may have acknowledged the offer before. If that version is of the present epoch,
+    /// its writer has kept what snapshots see, and it is fetched instead.
+    private func prefer(
+        _ newer: HeldObject, to offer: Offer, on device: UInt16, _ log: DeviceLog,
+        then: @escaping (StorageFailure?) -> Void
+    ) {
+        findHead(nil, of: offer.key, among: [newer]).assumeIsolated().whenSuccess { [self] head in
+            guard let head, let (epoch, fence) = epochAndFence(of: head, offer.key, device, log), epoch >= fence
+            else { return then(nil) }
+            then(Self.heldBack)
+            let version = ReplicaVersion(hash: offer.key.hash, timestamp: newer.timestamp, kind: .live)
+            // After the fetch of the offer has ended, which this one would otherwise join.
+            eventLoop.execute { [self, source = newer.device] in
+                _ = fetch(version, policy: offer.key.policy, to: device, from: source, isAwaited: true)
+            }
+        }
+    }
+
     /// The container's fence, if the version may be from before it.
     private func fence(against offer: Offer, _ head: ObjectHead, _ device: UInt16, _ log: DeviceLog) -> UInt64? {
-        guard let container = rowTarget(head, offer.key.policy, device)?.container,
+        guard let (epoch, fence) = epochAndFence(of: head, offer.key, device, log) else { return nil }
+        return offer.head == nil || epoch < fence ? fence : nil
+    }
+
+    /// `nil` if no snapshot can include the record.
+    private func epochAndFence(of head: ObjectHead, _ key: ObjectKey, _ device: UInt16, _ log: DeviceLog)
+        -> (UInt64, UInt64)?
+    {
+        guard let container = rowTarget(head, key.policy, device)?.container,
             case let fence = log.fences.fence(of: container), fence > 0, let epoch = server.fenceHooks?.epoch(head)
         else { return nil }
-        return offer.head == nil || epoch < fence ? fence : nil
+        return (epoch, fence)
     }
 
     /// A tombstone does not tell its container, but the object that it would end does.

@@ -99,6 +99,7 @@ import Testing
     @Test func nothingIsStampedBeforeTheUpgradeIsFinished() async throws {
         let cluster = try await TestCluster(formats: .release1)
         #expect(cluster.target("o").stamp == nil)
+        #expect(cluster.target("o").with(history: Self.history(1)).stamp?.epoch == 1)
         let fence: UInt64? = await cluster.run { loop in
             try? await loop.replicas.fence(container: cluster.container().hash, at: 1)
         }

@@ -13,7 +13,13 @@ struct FailedWrite {
         let read = ReadObject(address: address, wanted: .head, isOwn: true)
         switch try await loop.replicas.reply(to: .readObject(read), from: address.device) {
         case .tombstone(let time):
-            try await loop.records.delete(try await loop.histories.target(record, reaching: fence), at: time.next)
+            let target = try await loop.histories.target(record, reaching: fence)
+            // A deletion in an earlier bucket of this name must not become a whiteout in a fork.
+            if try await loop.histories.generation(of: target) >= time {
+                try await loop.records.discard(target, at: time.next)
+            } else {
+                try await loop.records.delete(target, at: time.next)
+            }
         case .object(let failed):
             guard let head = try? ObjectHead(decoding: failed.head), head.label.epoch < fence,
                 let index = record.primaries.firstIndex(of: address.device)

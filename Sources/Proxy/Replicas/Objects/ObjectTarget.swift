@@ -48,6 +48,8 @@ package struct ObjectTarget: Sendable {
     /// `nil` for a plain container, and for a writer that has not read the container's head.
     private(set) var containerHistory: (any ContainerHistory)?
     private var isStamped = true
+    /// Set if the upgrade was finished after the target was made, as during a long upload.
+    private var hasSeenUpgrade = false
     /// The version of the container's shards, as far as it is known.
     private let layoutVersion: UInt64
     /// The table that gets its row. Any of the container's will do, because one that has been replaced forwards it.
@@ -128,9 +130,11 @@ package struct ObjectTarget: Sendable {
         return self
     }
 
-    /// What its writes tell the devices.
+    /// What its writes tell the devices. A history proves that the upgrade is finished.
     var stamp: ContainerEpoch? {
-        guard isStamped, cluster.formats >= .release1Point1 else { return nil }
+        guard isStamped, cluster.formats >= .release1Point1 || hasSeenUpgrade || containerHistory != nil else {
+            return nil
+        }
         return ContainerEpoch(container: containerHash, epoch: containerHistory?.epoch ?? 0)
     }
 
@@ -168,6 +172,7 @@ extension ObjectTarget {
 
     /// Sends its row straight to its shard. All rows of one write must go to one table, so call it before the write.
     mutating func route(by loop: ReplicaLoop) {
+        if cluster.formats < .release1Point1 { hasSeenUpgrade = loop.cluster.formats >= .release1Point1 }
         guard layoutVersion > 0 || !loop.shards.isEmpty else { return }
         loop.shards.expect(layoutVersion, loop, account: account, container: container, hash: containerHash)
         rowTable = loop.shards[containerHash]?.table(of: object) ?? containerHash
