@@ -75,7 +75,7 @@ extension BucketSnapshots {
     private func close(
         epoch: UInt64, of bucket: TableHead, _ adding: (SnapshotCatalog) throws(OperationError) -> SnapshotCatalog
     ) async throws(OperationError) -> Snapshot? {
-        let fence = try await fence(table, at: epoch + 1)
+        let (fence, isOnAll) = try await FenceRaise(loop: loop).run(table.hash, epoch + 1)
         var proposed: [Timestamp] = []
         var refusal: OperationError?
         let decided = try await amend { catalog, head in
@@ -95,6 +95,8 @@ extension BucketSnapshots {
             try refusal.check()
             return nil
         }
+        // A device without the fence would take the write of a proxy that still knows the old epoch.
+        if !isOnAll { await loop.outlastLeases() }
         // A deletion that has closed the bucket meanwhile may not have seen the snapshot.
         let state = try await BucketClosure(loop, table).awaitEnd()
         guard state.isLive, state.head?.generation == bucket.generation, state.head?.isRetired == false else {

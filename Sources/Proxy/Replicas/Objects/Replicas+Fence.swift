@@ -9,12 +9,12 @@ extension Replicas {
     /// - Returns: the highest fence that a device has, which is above `epoch` if the container's head is behind.
     @discardableResult
     package func fence(container: PathHash, at epoch: UInt64) async throws(OperationError) -> UInt64 {
-        try await FenceRaise(loop: loop).run(container, epoch)
+        try await FenceRaise(loop: loop).run(container, epoch).highest
     }
 }
 
 /// Asks all devices for a fence, until enough of them have it.
-private struct FenceRaise {
+struct FenceRaise {
     let loop: ReplicaLoop
 
     /// Writers wait while a device that does not respond is awaited.
@@ -22,7 +22,8 @@ private struct FenceRaise {
     private static let patience = TimeAmount.seconds(2)
     private static let pause = TimeAmount.milliseconds(100)
 
-    func run(_ container: PathHash, _ epoch: UInt64) async throws(OperationError) -> UInt64 {
+    /// Returns the highest fence that a device has, and whether every device has confirmed.
+    func run(_ container: PathHash, _ epoch: UInt64) async throws(OperationError) -> (highest: UInt64, isOnAll: Bool) {
         guard loop.cluster.formats >= .release1Point1 else {
             throw OperationError(StorageFailure(.refused, "the upgrade is not finished"))
         }
@@ -45,7 +46,7 @@ private struct FenceRaise {
                     failure = StorageFailure(.unreachable, "device \(device) could not be fenced: \(reason)")
                 }
             }
-            guard let failure, !cluster.hasMajorityEverywhere(voters) else { return highest }
+            guard let failure, !cluster.hasMajorityEverywhere(voters) else { return (highest, failure == nil) }
             guard retries.allowsAnother(at: loop.eventLoop.now) else { throw OperationError(failure) }
             await loop.sleep(Self.pause)
         }
