@@ -8,7 +8,7 @@ struct LayerRows {
         case whiteout
         /// A deleted row, which hides nothing.
         case tombstone
-        /// The replicas disagree, so the record decides.
+        /// The replicas disagree, or a base's version is pending, so the record decides.
         case disputed
         /// `isProven`: the layer shows a row in it. Otherwise it may have only hidden ones.
         case subdirectory(isProven: Bool)

@@ -75,9 +75,18 @@ struct ListingLayer {
             return rows.add(subdirectory: bytes[span.name], isProven: isProven, encoded: bytes[span.bytes])
         }
         guard !isNewer else { return }
-        let role: LayerRows.Role =
+        var role: LayerRows.Role =
             span.isDeleted ? (kind == .own ? .tombstone : .disputed) : label?.isWhiteout == true ? .whiteout : .shown
+        if role == .shown, isPendingInBase(span, in: bytes) { role = .disputed }
         rows.add(bytes[span.name], role, encoded: bytes[span.bytes])
+    }
+
+    /// Whether such a version is committed depends on the base's key, and not on the fork's.
+    private func isPendingInBase(_ span: ListingSpan, in bytes: [UInt8]) -> Bool {
+        depth > 0 && bytes[span.name].first == 0
+            && bytes[span.value].withUnsafeBytes {
+                ObjectRowValue.contentType(in: $0).map(StoredType.isPending) == true
+            }
     }
 
     private static func decode(_ page: Page) throws(OperationError) -> ([UInt8], [ListingSpan]) {
@@ -106,7 +115,8 @@ struct ListingLayer {
             guard let entry = first.take()?.entry else { return }
             guard case .row(let row) = try ListingEntry(encoded: entry), row.label.epoch <= snapshot else { return }
             let original = row.unlabeled
-            rows.add(original.name[...], row.label.isWhiteout ? .whiteout : .shown, encoded: original.encoded)
+            let role: LayerRows.Role = depth > 0 && original.isPending ? .disputed : .shown
+            rows.add(original.name[...], row.label.isWhiteout ? .whiteout : role, encoded: original.encoded)
         }
         for span in spans {
             let kept = KeptName.split(Array(bytes[span.name] + bytes[span.evidence]))
