@@ -22,6 +22,30 @@ struct BucketProtectionTests {
         try body(cluster)
     }
 
+    @Test func aForkKeepsAVersionThatItsSnapshotHasCaughtBeforeItsPublication() throws {
+        try run([]) { cluster in
+            try cluster.insist(on: BucketCall(.versioning(isOn: true)))
+            var caught = 0
+            for delay in 0..<16 {
+                let (key, fork) = ("key\(delay)", "fork\(delay)")
+                cluster.send(BucketCall(.put(1, nil, nil), key))
+                cluster.send(BucketCall(.snapshot("s\(delay)")), .init(delay: UInt64(delay) * 1_000_000))
+                try cluster.waitForClients()
+                try cluster.insist(
+                    on: BucketCall(.fork(of: BucketCall.modelledBucket, snapshot: "s\(delay)"), in: fork))
+                guard try cluster.insist(on: BucketCall(.get, key, in: fork)).status == 200 else { continue }
+                let rows = try cluster.perform(on: BucketCall.modelledBucket) { loop, table in
+                    try await loop.listings.page(table.at(snapshot: UInt64(delay)), after: [], limit: 100).rows
+                }
+                if rows.contains(where: \.isPending) { caught += 1 }
+                try cluster.insist(on: BucketCall(.put(2, nil, nil), key, in: fork))
+                let listed = try cluster.insist(on: BucketCall(.listVersions, in: fork)).entries
+                #expect(listed.filter { $0.key == key }.map(\.content) == [2, 1])
+            }
+            #expect(caught > 0)
+        }
+    }
+
     /// Does something with the bucket's table, past the gate.
     private func withTable<Value>(
         _ cluster: BucketCluster, _ work: @escaping (ProxyLoop, TableTarget, @escaping (Value) -> Void) -> Void
