@@ -23,6 +23,10 @@ struct BucketCoverageTests {
             "The first simulation creates, deletes and reaps accounts.",
             ["Swift putAccount", "Swift deleteAccount"]
         ),
+        (
+            "A schedule only takes and deletes snapshots, as the simulated clients do.",
+            ["PUT", "POST", "DELETE"].map { "S3 \($0) bucket?snapshot-schedules" }
+        ),
         ("It is always refused.", ["Swift postVersion"]),
     ]
 
