@@ -25,7 +25,7 @@ struct BucketCoverageTests {
         ),
         (
             "A schedule only takes and deletes snapshots, as the simulated clients do.",
-            ["PUT", "POST", "DELETE"].map { "S3 \($0) bucket?snapshot-schedules" }
+            Set(["PUT", "POST", "DELETE"].map { "S3 \($0) bucket?snapshot-schedules" })
         ),
         ("It is always refused.", ["Swift postVersion"]),
     ]
