@@ -154,8 +154,10 @@ package final class BucketSimulation: SeededRun {
             }
             // Links are replicated as such.
             let acknowledged = calls.filter { $0.outcome == .done && $0.means != .symlink }.compactMap(\.content)
+            // A deletion that the sites have shared is final, also if a restore brings the version back here.
+            let restored = calls.contains(where: \.restoresSnapshot) ? calls.compactMap(\.deletedVersion) : []
             let missing = here.filter { entry in
-                acknowledged.contains { $0 == entry.content }
+                acknowledged.contains { $0 == entry.content } && !restored.contains { $0 == entry.version }
                     && !there.contains { $0.content == entry.content && $0.version == entry.version }
             }
             return missing.isEmpty || !cluster.hasKeptSettings ? nil : "the far site lacks \(missing)"

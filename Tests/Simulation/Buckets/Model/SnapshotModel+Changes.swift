@@ -45,9 +45,9 @@ extension SnapshotModel {
             for read in undisturbedReads(of: key, after: follower) {
                 var aspects = aspects(of: key, in: read, isPlain: isPlain)
                 if follower.isRestore {
-                    // It adds versions, and destroys none.
+                    // It adds versions, and destroys none. A second site may still send their deletions back.
                     aspects = aspects.filter { $0.key == .current }
-                    if read.action == .listVersions {
+                    if read.action == .listVersions, !calls.contains(where: { $0.action == .replication }) {
                         aspects[.versionIDs] = "\(ids(of: key, in: read).filter(kept.contains))"
                     }
                 }
