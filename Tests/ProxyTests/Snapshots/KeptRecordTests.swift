@@ -226,6 +226,8 @@ import Testing
         #expect(await cluster.put("o", [1]).isStored)
         let original = try #require(await cluster.shown("o"))
         #expect(await cluster.create("f").isStored)
+        #expect(await cluster.put("o", [2], in: "f").isStored)
+        #expect(await cluster.delete("o", in: "f").isStored)
         guard case .stored(let deleted) = await cluster.deleteContainer("f") else { throw OperationError.contended }
         try await cluster.makeFork("f")
         let place = try await cluster.place("o", in: "f")
