@@ -1,6 +1,7 @@
 import Membership
 import ComputeHost
 import Daemon
+import Glibc
 import HostAgent
 import HostNetwork
 import Hypervisor
@@ -8,6 +9,7 @@ import Logging
 import NetworkAgent
 import PlatformKit
 import ServiceAPI
+import StorageWire
 import Synchronization
 import VolumeExport
 
@@ -90,6 +92,7 @@ package final class HostAssembly: Sendable {
         let (exports, cleanups) = state.withLock { ($0.exports.take(), exchange(&$0.cleanups, with: [])) }
         for cleanup in cleanups.reversed() { cleanup() }
         exports?.close()
+        unlink(member.directory.file(FolderSocket.storageName))
     }
 
     /// Starts chores and checks, for as long as a part of the host runs.
