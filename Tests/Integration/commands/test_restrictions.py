@@ -39,10 +39,11 @@ COMMANDS = {
     "migrate": OF_OBJECTS | OF_BUCKETS,
     "bucket transfer": {"encryption"} | OF_BUCKETS | OF_OWNERS,
 }
-# These need a cloud, a MinIO or a lost node.
+# These need a cloud, a MinIO, a lost node or a snapshot.
 ELSEWHERE = {
     "migrate": "Integration/commands/test_migration_verdict.py",
     "backup restore": "Integration/node/test_backup.py",
+    "bucket snapshot restore": "Integration/s3_api/test_s3_restore.py",
     "cloud restore": "IdentityTests/RestoreRevocationTests.swift",
     "cloud recover": "CloudSimulation/RecoveryLimitsTests.swift",
     "server backup import": "Integration/servers/test_server_restores.py",

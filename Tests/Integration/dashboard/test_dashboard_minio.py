@@ -269,7 +269,7 @@ class ConsoleTests(unittest.TestCase):
         self.assertEqual(self.root.post("devices?action=replace&id=0", path="/nowhere").status, 403)
         pages = {urllib.parse.urlsplit(url).path.removeprefix("/dashboard/") for url in check_pages(self, self.root)}
         usual = {"", "account", "buckets", "objects", "versions", "download", "findings", "store-keys"}
-        usual |= {"lifecycle-rules", "cors-rules", "replication-rules"}
+        usual |= {"lifecycle-rules", "cors-rules", "replication-rules", "bucket-snapshots", "bucket-schedules"}
         self.assertEqual(pages - usual, set(ADMIN_PAGES) - {"devices"})
 
         listing = policy({"Effect": "Allow", "Action": ["admin:ListUsers"]})
