@@ -25,7 +25,8 @@ extension ObjectServer {
             case .success(nil): call.reply(.absent)
             case .success(let body?):
                 ObjectWrite(server: self, log: log, call: call, timestamp: link.timestamp, row: .unwanted).submit(
-                    .put(key, timestamp: link.timestamp.rawValue, metadata: link.head, body: body), at: link.address, stamp: nil)
+                    .put(key, timestamp: link.timestamp.rawValue, metadata: link.head, body: body), at: link.address,
+                    stamp: nil)
             }
         }
     }
