@@ -19,14 +19,13 @@ extension ObjectServer {
                 object.bodyLength == ObjectHead.size(of: link.head)
             else { return nil }
             return try log.share(object.body)
-        }.whenComplete { [self] result in
+        }.whenComplete { [self, time = link.timestamp] result in
             switch result {
             case .failure(let error): call.reply(.failed(StorageFailure(ofJob: error)))
             case .success(nil): call.reply(.absent)
             case .success(let body?):
-                ObjectWrite(server: self, log: log, call: call, timestamp: link.timestamp, row: .unwanted).submit(
-                    .put(key, timestamp: link.timestamp.rawValue, metadata: link.head, body: body), at: link.address,
-                    stamp: nil)
+                ObjectWrite(server: self, log: log, call: call, timestamp: time, row: .unwanted).submit(
+                    .put(key, timestamp: time.rawValue, metadata: link.head, body: body), at: link.address, stamp: nil)
             }
         }
     }

@@ -3,6 +3,9 @@ import NIOCore
 import Ring
 import StorageWire
 
+private let screenTimeout = TimeAmount.seconds(2)
+private let heldBack = StorageFailure(.busy, "only a minority has this version, and a snapshot may lack it")
+
 /// Keeps a failed write out of the snapshots that were taken without it (decision 115).
 extension ObjectFetcher {
     /// A version that a device is about to take from another one.
@@ -24,9 +27,6 @@ extension ObjectFetcher {
         }
     }
 
-    private static let screenTimeout = TimeAmount.seconds(2)
-    private static let heldBack = StorageFailure(.busy, "only a minority has this version, and a snapshot may lack it")
-
     /// Refuses a version that a majority is known to lack, if it is a deletion or belongs to a closed epoch. Where that
     /// cannot be told, it may have been acknowledged, and so it passes.
     ///
@@ -41,7 +41,7 @@ extension ObjectFetcher {
         else { return then(nil) }
         // One that is out of sync responds with what it should have.
         let asked = primaries.filter { $0 != offer.source }.map {
-            server.ask($0, key, .version, within: Self.screenTimeout, on: eventLoop)
+            server.ask($0, key, .version, within: screenTimeout, on: eventLoop)
         }
         EventLoopFuture.whenAllSucceed(asked, on: eventLoop).assumeIsolated().whenSuccess { [self] replies in
             let older = replies.compactMap(\.self).filter { $0.order < offer.order }
@@ -51,13 +51,13 @@ extension ObjectFetcher {
                 guard let newer, newer.object != nil else { return then(nil) }
                 return prefer(newer, to: offer, on: device, log, then: then)
             }
-            findHead(head, of: key, among: older).assumeIsolated().whenSuccess { [self] head in
+            findHead(head, of: key, among: older, server, eventLoop).assumeIsolated().whenSuccess { [self] head in
                 guard let head, let fence = fence(against: offer, head, device, log) else { return then(nil) }
                 if newer == nil {
                     let address = ObjectAddress(device: offer.source, policy: key.policy, hash: key.hash)
                     server.fenceHooks?.adopt(head, address, fence)
                 }
-                then(Self.heldBack)
+                then(heldBack)
             }
         }
     }
@@ -68,10 +68,10 @@ extension ObjectFetcher {
         _ newer: HeldObject, to offer: Offer, on device: UInt16, _ log: DeviceLog,
         then: @escaping (StorageFailure?) -> Void
     ) {
-        findHead(nil, of: offer.key, among: [newer]).assumeIsolated().whenSuccess { [self] head in
+        findHead(nil, of: offer.key, among: [newer], server, eventLoop).assumeIsolated().whenSuccess { [self] head in
             guard let head, let (epoch, fence) = epochAndFence(of: head, offer.key, device, log), epoch >= fence
             else { return then(nil) }
-            then(Self.heldBack)
+            then(heldBack)
             let version = ReplicaVersion(hash: offer.key.hash, timestamp: newer.timestamp, kind: .live)
             // After the fetch of the offer has ended, which this one would otherwise join.
             eventLoop.execute { [self, source = newer.device] in
@@ -82,8 +82,7 @@ extension ObjectFetcher {
 
     /// The container's fence, if the version may be from before it.
     private func fence(against offer: Offer, _ head: ObjectHead, _ device: UInt16, _ log: DeviceLog) -> UInt64? {
-        guard let (epoch, fence) = epochAndFence(of: head, offer.key, device, log) else { return nil }
-        return offer.head == nil || epoch < fence ? fence : nil
+        epochAndFence(of: head, offer.key, device, log).flatMap { offer.head == nil || $0.0 < $0.1 ? $0.1 : nil }
     }
 
     /// `nil` if no snapshot can include the record.
@@ -95,16 +94,17 @@ extension ObjectFetcher {
         else { return nil }
         return (epoch, fence)
     }
+}
 
-    /// A tombstone does not tell its container, but the object that it would end does.
-    private func findHead(_ known: ObjectHead?, of key: ObjectKey, among others: [HeldObject])
-        -> EventLoopFuture<ObjectHead?>
-    {
-        guard known == nil, let holder = others.first(where: { $0.object != nil }) else {
-            return eventLoop.makeSucceededFuture(known)
-        }
-        return server.ask(holder.device, key, .head, within: Self.screenTimeout, on: eventLoop).map { held in
-            held?.object.flatMap { try? ObjectHead(decoding: $0.head) }
-        }
+/// A tombstone does not tell its container, but the object that it would end does.
+private func findHead(
+    _ known: ObjectHead?, of key: ObjectKey, among others: [HeldObject], _ server: ObjectServer,
+    _ eventLoop: any EventLoop
+) -> EventLoopFuture<ObjectHead?> {
+    guard known == nil, let holder = others.first(where: { $0.object != nil }) else {
+        return eventLoop.makeSucceededFuture(known)
+    }
+    return server.ask(holder.device, key, .head, within: screenTimeout, on: eventLoop).map { held in
+        held?.object.flatMap { try? ObjectHead(decoding: $0.head) }
     }
 }

@@ -66,7 +66,8 @@ struct PartsCopy {
     func makeObject(as head: ObjectHead, at plan: WritePlan, attempt: [UInt8], if condition: Precondition? = nil)
         async throws(OperationError) -> Outcome
     {
-        try await makeObject(as: head, at: plan, attempt: attempt, in: nil) { manifest, metadata throws(OperationError) in
+        try await makeObject(as: head, at: plan, attempt: attempt, in: nil) {
+            manifest, metadata throws(OperationError) in
             try await loop.records.put(manifest, at: plan.key, metadata, if: condition)
         }
     }

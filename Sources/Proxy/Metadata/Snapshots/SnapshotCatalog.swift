@@ -72,7 +72,8 @@ package struct SnapshotCatalog: Equatable, Sendable {
 extension SnapshotCatalog {
     package var header: ObjectHead.Header {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.version, epoch, settledEpoch, UInt8(isRetired ? 1 : 0), UInt16(snapshots.count))
+        buffer.writeMultipleIntegers(
+            Self.version, epoch, settledEpoch, UInt8(isRetired ? 1 : 0), UInt16(snapshots.count))
         for snapshot in snapshots { snapshot.encode(into: &buffer) }
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
     }
