@@ -7,7 +7,7 @@ struct BucketHistories {
     let loop: ProxyLoop
 
     /// How long a writer waits for a cut to end, before it takes it for interrupted.
-    private static let patience = TimeAmount.seconds(3)
+    private static let cutTimeout = TimeAmount.seconds(3)
     private static let maxPause = TimeAmount.milliseconds(100)
     private static let maxKnownBuckets = 1_000
     private static let gone = OperationError(StorageFailure(.busy, "the snapshot was deleted during the request"))
@@ -26,7 +26,7 @@ struct BucketHistories {
         let unseen = target.with(history: BucketHistory(catalog: SnapshotCatalog(epoch: fence), base: nil))
         guard KeptName.isFrozen(target.object) else { return unseen }
         let table = table(target.account, target.container)
-        let deadline = loop.eventLoop.now + Self.patience
+        let deadline = loop.eventLoop.now + Self.cutTimeout
         var pause = TimeAmount.milliseconds(2)
         for _ in 0..<loop.limits.maximumWriteRounds {
             while true {

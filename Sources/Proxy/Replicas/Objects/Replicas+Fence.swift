@@ -19,7 +19,7 @@ struct FenceRaise {
 
     /// Writers wait while a device that does not respond is awaited.
     private static let timeout = TimeAmount.milliseconds(1500)
-    private static let patience = TimeAmount.seconds(2)
+    private static let retryTime = TimeAmount.seconds(2)
     private static let pause = TimeAmount.milliseconds(100)
 
     /// Returns the highest fence that a device has, and whether every device has confirmed.
@@ -27,7 +27,7 @@ struct FenceRaise {
         guard loop.cluster.formats >= .release1Point1 else {
             throw OperationError(StorageFailure(.refused, "the upgrade is not finished"))
         }
-        var retries = RetryWindow(Self.patience, from: loop.eventLoop.now)
+        var retries = RetryWindow(Self.retryTime, from: loop.eventLoop.now)
         while true {
             let cluster = loop.cluster
             let devices = Set(cluster.objects.values.flatMap(\.devices).compactMap { $0?.id }).sorted()

@@ -90,7 +90,7 @@ extension SnapshotModel {
         }
     }
 
-    /// The known limit: a failed write may spread while a replica is away. See Documentation/design/consistency.md.
+    /// The known limit: a failed write may spread while a replica is down. See Documentation/design/consistency.md.
     private func mayDrift(_ key: String, in cut: BucketCall) -> Bool {
         var bucket = cut.bucket
         if case .fork(let parent, _) = cut.action { bucket = parent }
