@@ -251,6 +251,34 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
+    /// Only that copy makes the primaries replace its row, and they cannot while a possible holder is unreachable.
+    @Test func aHandoffKeepsStaleMetadataUntilItIsOverruled() async throws {
+        let cluster = try ReplicaCluster(devices: 5, partPower: 4, isEventual: true)
+        let key = Self.key(1)
+        let head = ObjectHead(
+            account: [97], container: [99], object: [111], size: 3, etag: [UInt8](repeating: 1, count: 16),
+            contentType: []
+        ).encoded()
+        let primaries = cluster.primaries(key)
+        let others = (0..<UInt16(5)).filter { !primaries.contains($0) }
+        let handoff = try #require(cluster.logs[others[0]])
+        _ = handoff.perform(.put(key, timestamp: 10, metadata: head, body: .inline(ByteBuffer(string: "old"))))
+        _ = handoff.perform(.updateMetadata(key, timestamp: 30, baseDataTimestamp: 10, metadata: head))
+        for device in primaries { _ = cluster.logs[device]!.perform(.delete(key, timestamp: 20)) }
+
+        cluster.setAway(others[1], true)
+        try await cluster.giveAway(from: others[0], by: cluster.today)
+        #expect(try cluster.version(key, on: others[0]).timestamp == 30)
+
+        cluster.setAway(others[1], false)
+        for _ in 0..<200 where try cluster.version(key, on: others[0]).kind != .absent { try await cluster.runPasses() }
+        #expect(try cluster.version(key, on: others[0]).kind == .absent)
+        let pending = try cluster.logs.values.flatMap { try $0.pendingUpdates(limit: 10) }
+        let rows = try pending.map { try PendingUpdate(decoding: $0.payload).putRow.row }
+        #expect(rows.contains { $0.deleted && $0.timestamp.rawValue > 30 })
+        try await cluster.close()
+    }
+
     @Test func whatIsMisplacedGoesWhereItBelongsAndIsGivenUp() async throws {
         let cluster = try ReplicaCluster(devices: 4, partPower: 4)
         let keys = (0..<50 as Range<UInt64>).map { Self.key($0) }

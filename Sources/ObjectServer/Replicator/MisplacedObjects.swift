@@ -136,16 +136,22 @@ final class MisplacedObjects: @unchecked Sendable {
         guard let node = server.nodes.node(ofDevice: primary), !versions.isEmpty else {
             return eventLoop.makeSucceededFuture([])
         }
+        return theirs(among: versions, of: primary, on: node).flatMap { [self] theirs in
+            guard let theirs else { return eventLoop.makeSucceededFuture([]) }
+            return give(versions, to: primary, on: node, that: theirs)
+        }
+    }
+
+    /// - Parameter versions: at least one, in the order of their hashes.
+    private func theirs(
+        among versions: [ReplicaVersion], of primary: UInt16, on node: any StorageNode
+    ) -> EventLoopFuture<[PathHash: ReplicaVersion]?> {
         let partitions = Set(versions.map { UInt32(ring.partition(of: $0.hash)) }).sorted()
         let query = VersionQuery(
             device: primary, policy: policy, partPower: ring.partPower, partitions: partitions, first: versions[0].hash,
             // Usually it has little else in these partitions.
             limit: versions.count * 2)
         return theirs(query, through: versions[versions.count - 1].hash, on: node)
-            .flatMap { [self] theirs in
-                guard let theirs else { return eventLoop.makeSucceededFuture([]) }
-                return give(versions, to: primary, on: node, that: theirs)
-            }
     }
 
     /// What a primary has; nil when it did not say.
@@ -190,13 +196,39 @@ final class MisplacedObjects: @unchecked Sendable {
         _ versions: [ReplicaVersion], _ isLacking: [Bool], held: Set<PathHash>, to primary: UInt16,
         on node: any StorageNode
     ) -> EventLoopFuture<Set<PathHash>> {
-        let lacking = zip(versions, isLacking).filter { $0.1 && $0.0.kind != .quarantined }.map(\.0.hash)
+        let lacking = zip(versions, isLacking).filter { $0.1 && $0.0.kind != .quarantined }.map(\.0)
         irreplaceable.formUnion(zip(versions, isLacking).filter { $0.1 && $0.0.kind == .quarantined }.map(\.0.hash))
         guard !lacking.isEmpty else { return eventLoop.makeSucceededFuture(held) }
-        let fetch = FetchObjects(device: primary, source: device, policy: policy, hashes: lacking)
-        return node.ask(.replication(.fetch(fetch)), within: Self.timeout, on: eventLoop).map { reply in
-            guard case .replication(.fetched(let flags)) = reply, flags.count == lacking.count else { return held }
-            return held.union(zip(lacking, flags).filter(\.1).map(\.0))
+        let fetch = FetchObjects(device: primary, source: device, policy: policy, hashes: lacking.map(\.hash))
+        return node.ask(.replication(.fetch(fetch)), within: Self.timeout, on: eventLoop).flatMap { [self] reply in
+            guard case .replication(.fetched(let flags)) = reply, flags.count == lacking.count else {
+                return eventLoop.makeSucceededFuture(held)
+            }
+            let fetched = zip(lacking, flags).filter(\.1).map(\.0)
+            return notOverruled(among: fetched, at: primary, on: node).map { stale in
+                held.union(fetched.map(\.hash).filter { !stale.contains($0) })
+            }
+        }
+    }
+
+    /// The fetched copies that are stale metadata, and that the primary has yet to overrule; all if it does not say.
+    ///
+    /// Their rows are newer than the primary's. It tries once for each fetch, so without these copies those rows would stay.
+    private func notOverruled(
+        among fetched: [ReplicaVersion], at primary: UInt16, on node: any StorageNode
+    ) -> EventLoopFuture<Set<PathHash>> {
+        let live = fetched.filter { $0.kind == .live }
+        guard !live.isEmpty, !Fragment.isSpace(policy) else { return eventLoop.makeSucceededFuture([]) }
+        return theirs(among: live, of: primary, on: node).flatMap { [self] theirs in
+            guard let theirs else { return eventLoop.makeSucceededFuture(Set(live.map(\.hash))) }
+            let older = live.compactMap { own in theirs[own.hash].flatMap { $0.timestamp < own.timestamp ? $0 : nil } }
+            guard !older.isEmpty else { return eventLoop.makeSucceededFuture([]) }
+            return log.workers.run(on: eventLoop) { [log, policy] in
+                let stale = try older.filter {
+                    try !Self.isBodyNewer(ObjectKey(policy: policy, hash: $0.hash), than: $0.timestamp, in: log)
+                }
+                return Set(stale.map(\.hash))
+            }
         }
     }
 
