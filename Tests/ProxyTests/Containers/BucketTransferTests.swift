@@ -154,21 +154,21 @@ struct BucketTransferTests {
     ])
     func aSettingThatCannotMoveIsRefused(name: String, value: String) {
         var head = TableHead(account: bytes("AUTH_lab"), container: bytes("c"), policy: 0, created: .never, put: .never)
-        #expect(TransferPlan(head, requiresEncryption: false).obstacles.isEmpty)
+        #expect(TransferPlan(head, requiresEncryption: false, now: 0).obstacles.isEmpty)
         head.metadata = [TableHead.Item(name: bytes(name), value: bytes(value), timestamp: Timestamp(ticks: 1))]
-        #expect(TransferPlan(head, requiresEncryption: false).obstacles.count == 1)
+        #expect(TransferPlan(head, requiresEncryption: false, now: 0).obstacles.count == 1)
     }
 
     @Test(arguments: [("s3-legal-hold", "ON"), ("s3-encryption", "managed 00 6b 6b"), ("X-Object-Manifest", "other/p")])
     func anObjectThatCannotMoveIsRefused(name: String, value: String) {
         let head = TableHead(account: bytes("AUTH_lab"), container: bytes("c"), policy: 0, created: .never, put: .never)
-        var plan = TransferPlan(head, requiresEncryption: false)
+        var plan = TransferPlan(head, requiresEncryption: false, now: 0)
         let object = ObjectHead(
             account: head.account, container: head.container, object: bytes("o"), size: 1, etag: [], contentType: []
         ).with(S3Item.accessControlList, bytes("grants"))
-        let copy = plan.adopt(object, segments: [], by: bytes("AUTH_web"), now: 0)
+        let copy = plan.adopt(object, segments: [], by: bytes("AUTH_web"))
         #expect(copy.headers.isEmpty && plan.obstacles.isEmpty && plan.losses == ["the ACLs of objects"])
-        _ = plan.adopt(object.with(bytes(name), bytes(value)), segments: [], by: bytes("AUTH_web"), now: 0)
+        _ = plan.adopt(object.with(bytes(name), bytes(value)), segments: [], by: bytes("AUTH_web"))
         #expect(plan.obstacles.count == 1)
     }
 }

@@ -94,6 +94,15 @@ import Testing
             await cluster.run { loop in NIOLoopBound(loop, eventLoop: loop.eventLoop) }
         }
 
+        /// Returns the obstacles.
+        func transfer(_ bucket: String, from: String, to: String) async throws -> [String] {
+            try await cluster.run { loop in
+                let transfer = BucketTransfer(loop, bucket: bucket.bytes, from: from.bytes, to: to.bytes)
+                transfer.cacheTime = .milliseconds(1)
+                return try await transfer.run(.run).obstacles
+            }
+        }
+
         /// Returns the lock that has stopped it.
         func purge(_ bucket: String) async throws -> String? {
             try await cluster.run { loop -> String? in
@@ -109,6 +118,55 @@ import Testing
                 return "no end"
             }
         }
+    }
+
+    @Test func aTransferTakesSnapshotsAlongAndLeavesForksWhole() async throws {
+        let store = try await Store()
+        let large = String(repeating: "7", count: 20_000)
+        await store.put("a", large)
+        await store.put("b", "1")
+        try await store.take("first")
+        await store.put("a", "2")
+        try await store.fork("f", at: nil)
+        try await store.take("second")
+        #expect(await store.cluster.delete("b").isStored)
+        await store.put("c", "3")
+        let expected: [String?: [String: String]] = [
+            "first": ["a": large, "b": "1"], "second": ["a": "2", "b": "1"], nil: ["a": "2", "c": "3"],
+        ]
+
+        #expect(try await store.transfer("c", from: "a", to: "b") == [])
+        #expect(try await store.contents("f") == expected["second"])
+        #expect(try await store.transfer("c", from: "b", to: "a") == ["The new owner has a bucket of this name."])
+        for _ in 0..<3 { #expect(try await store.cluster.tendSnapshots() == []) }
+        #expect(try await store.contents("f") == expected["second"])
+        #expect(try await store.stored() == [])
+
+        #expect(try await store.transfer("c", from: "b", to: "a") == [])
+        await store.put("d", "4")
+        #expect(try await store.cluster.tendSnapshots() == [])
+        for name in ["first", "second"] { #expect(try await store.contents(at: name) == expected[name]) }
+        #expect(try await store.contents() == ["a": "2", "c": "3", "d": "4"])
+        try await store.cluster.stop()
+    }
+
+    @Test func aTransferredForkNeedsNoParent() async throws {
+        let store = try await Store()
+        for key in ["kept", "replaced", "deleted"] { await store.put(key, "old") }
+        try await store.take("locked", lockedFor: 3_600)
+        #expect(try await store.transfer("c", from: "a", to: "b").first?.contains("locked snapshot") == true)
+        try await store.fork("f", at: "locked")
+        try await store.take("early", of: "f")
+        await store.put("replaced", "new", in: "f")
+        #expect(await store.cluster.delete("deleted", in: "f").isStored)
+
+        #expect(try await store.transfer("f", from: "a", to: "b") == [])
+        #expect(try await store.head().snapshots.snapshots.flatMap(\.forks) == [])
+        #expect(try await store.transfer("f", from: "b", to: "a") == [])
+        #expect(try await store.head("f").base == nil)
+        #expect(try await store.contents("f") == ["kept": "old", "replaced": "new"])
+        #expect(try await store.contents("f", at: "early") == store.contents())
+        try await store.cluster.stop()
     }
 
     @Test func aSnapshotFreesWhatOnlyItHeld() async throws {
@@ -312,7 +370,7 @@ import Testing
         try await store.cluster.stop()
     }
 
-    @Test func aCatalogIsNoSettingAndStopsATransfer() async throws {
+    @Test func aCatalogIsNoSetting() async throws {
         let store = try await Store()
         let plain = try await store.head()
         try await store.take("base")
@@ -320,9 +378,8 @@ import Testing
         try await store.cluster.tendSnapshots()
         // A slow upload fails if they have changed.
         #expect(try await store.head().hasSettings(of: plain))
-        for (bucket, obstacles) in [("c", 2), ("f", 1)] {
+        for bucket in ["c", "f"] {
             let head = try await store.head(bucket)
-            #expect(TransferPlan(head, requiresEncryption: false).obstacles.count == obstacles)
             #expect(BucketHistory(of: CatalogEntry(head).head) == nil)
             #expect(CatalogEntry(head).head.storedItem(CatalogCopy.mark.name) == nil)
         }

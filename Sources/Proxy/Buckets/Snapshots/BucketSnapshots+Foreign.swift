@@ -23,6 +23,17 @@ extension BucketSnapshots {
         return isReplaced
     }
 
+    /// Whether a base of this bucket is outside the store, or has such a base below it.
+    func readsOtherStore(through base: BucketBase?) async throws(OperationError) -> Bool {
+        var base = base
+        for _ in 0..<BucketBase.maxDepth {
+            guard let parent = base?.parent else { break }
+            let table = TableTarget(cluster: loop.cluster, account: parent.account, container: parent.container)
+            base = try await loop.replicas.read(table).head?.base
+        }
+        return base?.isForeign == true
+    }
+
     /// Writers that do not know of the base are refused by the fence, and so leave their whiteouts too.
     private func fenceEmptyBucket() async throws(OperationError) -> UInt64 {
         let page = try await loop.replicas.page(table, after: UploadName.end, limit: 1)

@@ -98,6 +98,9 @@ package final class BucketTransfer {
         guard !loop.cluster.isEventual(old.policy) else {
             return refuse("Its storage policy is eventually consistent.")
         }
+        guard try await !BucketSnapshots(loop, source).readsOtherStore(through: old.base) else {
+            return refuse("It still reads from the source of a migration: wait until that has been copied.")
+        }
         if mark == nil || mode == .check {
             _ = try await pass(over: old, keepsTimes: nil)
             let surroundings = TransferSurroundings(loop: loop, source: source)
@@ -148,6 +151,7 @@ package final class BucketTransfer {
             guard let old = try await head(of: source), TransferMark(of: old) == .leaving(target.account) else {
                 return refuse("The transfer was cancelled.")
             }
+            try await BucketSnapshots(loop, target).adoptSnapshots(of: old)
             let (plan, copied) = try await pass(over: old, keepsTimes: keepsTimes)
             guard report.obstacles.isEmpty else { return }
             guard copied == 0 else { continue }
@@ -188,34 +192,39 @@ package final class BucketTransfer {
     private func pass(over old: TableHead, keepsTimes: Bool?) async throws(OperationError) -> (
         TransferPlan, copied: Int
     ) {
-        var plan = TransferPlan(old, requiresEncryption: requiresEncryption)
+        var plan = TransferPlan(old, requiresEncryption: requiresEncryption, now: loop.timestamps.trustedSeconds)
+        let (history, visible) = (BucketHistory(of: old), old.snapshots.withoutForks)
+        let stamp = BucketHistory(catalog: try await head(of: target)?.snapshots ?? SnapshotCatalog(), base: nil)
         var copied = 0
         (report.objects, report.bytes) = (0, 0)
         // Swift 6.2 would run a local function off the event loop.
         let visit: (TableRow) async throws(OperationError) -> Void = { [self] row async throws(OperationError) in
-            guard KeptName.isFrozen(row.name), !row.label.isWhiteout else { return }
-            guard let object = try await TransferredObject(loop, place(row.name, in: source, row.policy)) else {
+            let until = KeptName.split(row.name)?.until
+            guard until.map({ visible.sees(label: row.label.epoch, until: $0) }) ?? KeptName.isFrozen(row.name) else {
+                return
+            }
+            let origin = try place(row.name, in: source, old.base == nil ? row.policy : old.policy)
+            guard let object = try await TransferredObject(loop, origin.with(history: history)) else {
                 if !row.isPending { copied += 1 }
                 return
             }
-            guard !object.isExpired else { return }
+            guard !object.isExpired || visible.sees(label: object.label.epoch, until: .max) else { return }
             let segments = try await object.segments()
-            let head = plan.adopt(
-                object.head, segments: segments, by: target.account, now: loop.timestamps.trustedSeconds)
+            let head = plan.adopt(object.head, segments: segments, by: target.account)
             report.objects += 1
             report.bytes += object.reply.bodyLength == 0 ? 0 : head.size
             guard let keepsTimes, plan.obstacles.isEmpty else { return }
-            let destination = try place(row.name, in: target, old.policy)
+            let destination = try place(row.name, in: target, old.policy).with(history: stamp)
             if try await object.copy(as: head, to: destination, keepsTime: keepsTimes) { copied += 1 }
         }
         // The marks of completed uploads come last. The sweeper removes the parts of one whose object is missing.
-        for isMarks in [false, true] {
+        for prefix in (visible.seesNothing ? [] : [KeptName.prefix]) + [[], UploadName.completed] {
+            let (isKept, isMarks) = (prefix == KeptName.prefix, prefix == UploadName.completed)
             var marker: [UInt8]? = []
             while let after = marker {
-                let query = ListTable(
-                    table: source.address(0), limit: Self.pageSize, marker: after,
-                    prefix: isMarks ? UploadName.completed : [])
-                let page = try await loop.replicas.page(source, query)
+                let query = ListTable(table: source.address(0), limit: Self.pageSize, marker: after, prefix: prefix)
+                // A fork's copy gets what it has inherited, as in a fill.
+                let page = try await isKept ? loop.replicas.page(source, query) : loop.listings.page(source, query)
                 guard page.state.isLive else { throw OperationError(StorageFailure(.busy, "the bucket has gone")) }
                 let rows = page.rows.filter { $0.name.starts(with: UploadName.completed) == isMarks }
                 try await loop.executor.forEach(rows.count, width: Self.width) { index async throws(OperationError) in
@@ -248,7 +257,7 @@ package final class BucketTransfer {
         try await moveName()
         if mark == .arriving(source.account) { try await set([TransferMark.removal], of: target) }
         try await EventQueue.moveOut(of: source, loop)
-        try await delete(source, old)
+        if try await !BucketSnapshots(loop, source).retireForForks() { try await delete(source, old) }
         await loop.sleep(cacheTime)
         report.isFrozen = false
     }
@@ -287,7 +296,8 @@ package final class BucketTransfer {
 
     private func head(of table: TableTarget) async throws(OperationError) -> TableHead? {
         let state = try await loop.replicas.read(table)
-        return state.isLive ? state.head : nil
+        // A retired bucket still takes its name in the new account.
+        return state.isLive && (table.account == target.account || state.head?.isRetired != true) ? state.head : nil
     }
 
     private func set(_ items: [ObjectHead.Header], of table: TableTarget) async throws(OperationError) {

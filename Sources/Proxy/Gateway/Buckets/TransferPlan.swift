@@ -11,6 +11,7 @@ struct TransferPlan {
 
     private let account, bucket: [UInt8]
     private let requiresEncryption: Bool
+    private let now: Int64
 
     private static let maxObstacles = 20
     private static let kept = [
@@ -18,7 +19,9 @@ struct TransferPlan {
         S3Item.lifecycle, S3Item.smallObjectsStay, S3Item.lock, S3Item.encryption, S3Item.bucketKey,
         S3Item.blockedEncryption, S3Item.region, S3Item.website, S3Item.payer, S3Item.dialect,
         // A `Deny` that has held a lifecycle rule back goes on doing so.
-        RuleKind.lifecycle.authorsItem,
+        RuleKind.lifecycle.authorsItem, SnapshotSchedule.item,
+        // A fork's inherited symlinks still name them.
+        TableHead.ancestorsName,
     ]
     /// They grant something to the old owner's people, or name its other buckets.
     private static let dropped: [[UInt8]: String] = [
@@ -31,9 +34,10 @@ struct TransferPlan {
     ]
 
     /// - Parameter requiresEncryption: whether the new owner does.
-    init(_ head: TableHead, requiresEncryption: Bool) {
+    init(_ head: TableHead, requiresEncryption: Bool, now: Int64) {
         (account, bucket) = (head.account, head.container)
         self.requiresEncryption = requiresEncryption
+        self.now = now
         for item in head.metadata where !item.value.isEmpty && item.name != TableHead.syncPointName {
             if let loss = Self.dropped[item.name] {
                 losses.insert(loss)
@@ -43,16 +47,10 @@ struct TransferPlan {
         }
         if head.storedItem(S3Item.replication) != nil { refuse("It is replicated: delete its replication rules.") }
         if head.storedItem(TableHead.syncTo) != nil { refuse("It is synced: remove X-Container-Sync-To.") }
-        if head.snapshots.snapshots.contains(where: { !$0.forks.isEmpty }) {
-            refuse("It has forks: delete them first.")
-        }
-        if !head.snapshots.visible.isEmpty || head.snapshots.isUnreadable {
-            refuse("It has snapshots: delete them first.")
-        }
-        switch head.base {
-        case .snapshot?: refuse("It is a fork, and reads from its parent: copy its objects to a new bucket.")
-        case .foreign?, .filled?: refuse("It is being filled: wait until that has ended.")
-        case nil: break
+        if head.snapshots.isUnreadable { refuse("Its list of snapshots is damaged: run `ringfort bucket repair`.") }
+        if let until = head.snapshots.snapshots.compactMap(\.lockedUntil).max(), now < until {
+            let date = String(decoding: SwiftTimestamp.s3(seconds: until), as: UTF8.self)
+            refuse("It has a locked snapshot: wait until \(date), or fork the bucket and transfer the fork.")
         }
         if Versioning(head).isArchive { refuse("Its old versions are in another container.") }
         if case .named(let key)? = head.encryption, !Encryption.isOwnKey(key) {
@@ -73,9 +71,13 @@ struct TransferPlan {
     /// Returns the head of an object's copy.
     ///
     /// - Parameter segments: those of a static large object.
-    mutating func adopt(_ object: ObjectHead, segments: [SegmentObject], by owner: [UInt8], now: Int64) -> ObjectHead {
-        let name = object.object.starts(with: [0, 0]) ? "a part" : String(decoding: object.clientName, as: UTF8.self)
-        if object.isLocked(bypassing: false, now: now) { refuse("A version of \(name) is locked.") }
+    mutating func adopt(_ object: ObjectHead, segments: [SegmentObject], by owner: [UInt8]) -> ObjectHead {
+        let (original, isKept) = (object.unlabeled, KeptName.isOne(object.object))
+        var name =
+            original.object.starts(with: [0, 0]) ? "a part" : String(decoding: original.clientName, as: UTF8.self)
+        if isKept { name += " in a snapshot" }
+        // A kept record has the lock that its original once had.
+        if !isKept, object.isLocked(bypassing: false, now: now) { refuse("A version of \(name) is locked.") }
         if object.bodyLock?.keyID != nil { refuse("A key of the old owner encrypts \(name).") }
         let hasOwnBytes = object.size > 0 && !object.isStaticManifest
         if requiresEncryption, hasOwnBytes, object.bodyLock == nil {
@@ -96,7 +98,7 @@ struct TransferPlan {
         func isOutside(_ path: [UInt8]) -> Bool {
             !PercentEncoding.decoded(path).starts(with: bucket + [UInt8(ascii: "/")])
         }
-        guard let link = object.link else { return object.dynamicManifest.map(isOutside) ?? false }
+        guard let link = object.meantLink else { return object.dynamicManifest.map(isOutside) ?? false }
         guard let other = link.account else { return isOutside(link.path) }
         return PercentEncoding.decoded(other) == account && !isOutside(link.path)
     }

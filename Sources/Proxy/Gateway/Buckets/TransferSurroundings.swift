@@ -10,9 +10,10 @@ struct TransferSurroundings {
     private static let (pageSize, width, maxObstacles) = (1000, 32, 20)
 
     func exceededQuotas(of owner: [UInt8]) async throws(OperationError) -> [String] {
-        let bucket = try await loop.replicas.read(source)
+        var bucket = try await loop.replicas.read(source)
         let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: owner))
         guard let head = bucket.head else { return [] }
+        if head.base != nil { bucket = try await loop.listings.recount(source, bucket, waits: true) }
         let policy = loop.cluster.policies.first { $0.index == head.policy }?.name ?? ""
         let quotas = Quotas(container: head, account: account.head, policy: policy)
         func isExceeded(_ quota: Quota, beside used: Quota.Usage) -> Bool {
@@ -74,7 +75,7 @@ struct TransferSurroundings {
     private func dependence(of bucket: [UInt8], since time: Timestamp) async throws(OperationError) -> String? {
         let table = TableTarget(cluster: loop.cluster, account: source.account, container: bucket)
         let (state, name) = (try await loop.replicas.read(table), String(decoding: bucket, as: UTF8.self))
-        guard state.isLive, let head = state.head else { return nil }
+        guard state.isLive, let head = state.head, !head.isRetired else { return nil }
         if case .archived(let archive, _) = Versioning(head), archive == source.container {
             return "It holds the old versions of \(name)."
         }
@@ -116,7 +117,7 @@ struct TransferSurroundings {
     }
 
     private func refersHere(_ object: TransferredObject) async throws(OperationError) -> Bool {
-        if let link = object.head.link { return leadsHere(link, from: source.account) }
+        if let link = object.head.meantLink { return leadsHere(link, from: source.account) }
         if let manifest = object.head.dynamicManifest, isHere(manifest) { return true }
         return try await object.segments().contains { $0.container == source.container }
     }

@@ -7,26 +7,30 @@ struct TransferredObject {
     let loop: ProxyLoop
     let source: ObjectTarget
     let reply: ObjectReply
+    /// That of a kept record is as it is stored.
     let head: ObjectHead
+    let label: RecordLabel
 
     /// `nil` if it is gone.
     init?(_ loop: ProxyLoop, _ source: ObjectTarget) async throws(OperationError) {
-        guard let record = try await Self.find(loop, source) else { return nil }
+        guard let (record, label) = try await Self.find(loop, source) else { return nil }
         self.loop = loop
         self.source = source
         reply = record.reply
         head = record.head
+        self.label = label
     }
 
     /// An expired pointer is still needed, because it says that its key has no current version.
     var isExpired: Bool { head.currentVersion == nil && head.isExpired(by: loop.timestamps) }
 
-    /// Of a static large object or a multipart upload.
+    /// Of a static large object or a multipart upload. In a fork, they have the fork's names.
     func segments() async throws(OperationError) -> [SegmentObject] {
         guard head.isStaticManifest else { return [] }
         guard let stored = try await loop.records.open(source, newest: true) else { return [] }
         let bytes = await stored.readAll()
-        guard let bytes, let segments = LeftSegments.objects(in: Array(bytes.readableBytesView)) else {
+        let text = bytes.map { head.meaning(ofManifest: Array($0.readableBytesView)) }
+        guard let text, let segments = LeftSegments.objects(in: text) else {
             throw OperationError(StorageFailure(.corrupt, "a manifest cannot be read"))
         }
         return segments
@@ -36,7 +40,9 @@ struct TransferredObject {
     ///
     /// - Parameter keepsTime: whether to try the original's timestamp, which an earlier deletion there may forbid.
     func copy(as wanted: ObjectHead, to target: ObjectTarget, keepsTime: Bool) async throws(OperationError) -> Bool {
-        if let present = try await Self.find(loop, target), Self.timeless(present.head) == Self.timeless(wanted) {
+        if let (present, presentLabel) = try await Self.find(loop, target), presentLabel == label,
+            Self.timeless(present.head) == Self.timeless(wanted)
+        {
             return false
         }
         if keepsTime, try await write(dated(wanted, isRedated: false), to: target, at: reply.timestamp) { return true }
@@ -85,20 +91,15 @@ struct TransferredObject {
         guard body.size == size, !hasBody || head.bodyLock != nil || body.etag == copy.etag else {
             throw OperationError(StorageFailure(.corrupt, "a copy has other bytes than its original"))
         }
-        do {
-            _ = try await loop.records.commit(upload, copy, at: time.map { .exactly($0) } ?? .now)
-            return true
-        } catch {
-            guard error.kind == .superseded else { throw error }
-            return false
-        }
+        return try await loop.records.commit(upload, copy, labeled: label, at: time) != nil
     }
 
-    private static func find(_ loop: ProxyLoop, _ target: ObjectTarget) async throws(OperationError) -> ObjectRecord? {
-        let found = try await loop.records.lookUp(target, newest: true)
-        guard found.stored != nil || found.reply == nil else {
-            throw OperationError(StorageFailure(.corrupt, "the head of an object is invalid"))
-        }
-        return found.stored
+    private static func find(_ loop: ProxyLoop, _ target: ObjectTarget) async throws(OperationError) -> (
+        ObjectRecord, RecordLabel
+    )? {
+        let read = try await loop.records.read(target, .head, newest: true, showsPending: false, nil)
+        guard let reply = read.reply else { return nil }
+        guard let record = ObjectRecord(reply, at: target) else { throw Records.invalidHead }
+        return (record, KeptName.isOne(target.object) ? record.head.label : read.label)
     }
 }

@@ -32,6 +32,19 @@ struct RecordCopy {
 }
 
 extension Records {
+    /// Commits a record of a transferred bucket with its original's label, so that the same snapshots see it. An
+    /// outdated copy that it replaces is not kept. Returns `nil` if something is newer than `time`.
+    func commit(_ upload: ObjectUpload, _ head: ObjectHead, labeled label: RecordLabel, at time: Timestamp?)
+        async throws(OperationError) -> Timestamp?
+    {
+        for _ in 0..<loop.limits.maximumWriteRounds {
+            do { return try await upload.commit(head.with(label: label), at: time) } catch {
+                upload.restamp(try await loop.histories.target(upload.target, after: error).containerHistory)
+            }
+        }
+        throw .contended
+    }
+
     /// Reads a record with the body that it has itself. It may be a pending version.
     func openStored(_ target: ObjectTarget) async throws(OperationError) -> RecordRead {
         var mayReadAgain = true

@@ -41,7 +41,10 @@ final class BucketFill {
     }
 
     func run() async throws(OperationError) -> Outcome {
-        guard try await !waitsForAncestor() else { return .postponed }
+        // A source outside the store lists no parts, so the ancestor that has it is filled first.
+        if base?.parent != nil, try await BucketSnapshots(loop, bucket).readsOtherStore(through: base) {
+            return .postponed
+        }
         var progress = FillProgress(of: facts.head)
         var saved = (progress: progress, at: loop.eventLoop.now)
         var failures: (first: String, count: Int)?
@@ -66,17 +69,6 @@ final class BucketFill {
         if let failures { return .unreadable("\(failures.count) object(s) cannot be read, such as \(failures.first)") }
         if case .foreign(let id)? = base { try await ForeignBase(loop, id).requireUnchanged() }
         return .complete(try await currentFacts().head)
-    }
-
-    /// A source outside the store lists no parts, so the bucket that has it is filled first.
-    private func waitsForAncestor() async throws(OperationError) -> Bool {
-        var base = base
-        for _ in 0..<BucketBase.maxDepth {
-            guard let parent = base?.parent else { break }
-            base = try await loop.replicas.read(table(of: parent)).head?.base
-            if case .foreign? = base { return true }
-        }
-        return false
     }
 
     private func table(of parent: BucketBase.Parent) -> TableTarget {

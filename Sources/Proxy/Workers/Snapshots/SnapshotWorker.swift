@@ -67,6 +67,8 @@ package final class SnapshotWorker: @unchecked Sendable {
         guard var head = state.head, head.storedItem(Self.item) ?? head.storedItem(SnapshotSchedule.item) != nil else {
             return walk.rest(bucket)
         }
+        // It refuses writes, and must not lose a snapshot that is being copied.
+        guard TransferMark(of: head) == nil else { return walk.rest(bucket) }
         if known.count >= Self.maxRemembered { known.removeAll() }
         var upkeep = Upkeep(generation: head.generation)
         if let earlier = known[bucket.hash], earlier.generation == head.generation { upkeep = earlier }
