@@ -36,6 +36,9 @@ package struct ObjectHeaders: Sendable, Equatable {
         self = reader.headers
         deleteAt = try Self.expiry(after: reader.deleteAfter, at: reader.deleteAt, now: now)
         try check(constraints)
+        for index in items.indices where items[index].name == ObjectMetadata.manifest {
+            items[index] = MetadataItem(name: ObjectMetadata.manifest, value: SharedSegments.stored(items[index].value))
+        }
     }
 
     /// `X-Delete-After` wins over `X-Delete-At`.

@@ -4,12 +4,15 @@
 import contextlib
 import datetime
 import json
+import pathlib
+import tempfile
 
 import botocore.auth
 import botocore.awsrequest
 import requests
 
 from harness.barriers import run_workers
+from harness.cloud_client import run_swift
 from harness.operating import s3_client
 from harness.ringfort import call, ringfort_json
 from harness.s3 import Bucket, connect
@@ -141,8 +144,42 @@ class RequestTests(SnapshotTestCase):
         for bucket in (f"{self.name}--at-one", fork.name):
             for key in ("static", "dynamic", "link"):
                 self.assertEqual(self.client("GET", f"/{bucket}/{key}").body, b"old", (bucket, key))
+        self.client("PUT", f"/{fork.name}/back", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
+        for query in ("format=json", "versions"):
+            rows = json.loads(self.client("GET", f"/{fork.name}?{query}").body)
+            links = {row["name"]: row["symlink_path"].split("/")[3] for row in rows if "symlink_path" in row}
+            self.assertEqual(links, {"back": self.name, "link": fork.name})
         self.client("DELETE", f"/{fork.name}/static?multipart-manifest=delete")
         self.assertEqual(self.get("part/1"), b"newer")
+
+    def test_a_client_that_deletes_segments_in_a_fork_leaves_its_parent_whole(self):
+        work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def swift(*words):
+            url = f"http://127.0.0.1:{self.client.port}{self.client.account}"
+            done = run_swift(words, {"OS_STORAGE_URL": url, "OS_AUTH_TOKEN": self.client.token}, work)
+            self.assertEqual((done.returncode, done.stderr), (0, ""), words)
+
+        kinds = {f"{kind}-{fate}": f"--use-{kind}" for kind in ("slo", "dlo") for fate in ("deleted", "replaced")}
+        for name, option in kinds.items():
+            (work / name).write_bytes(b"old segments")
+            swift("upload", self.name, name, "-S", "5", option, "--segment-container", f"{self.name}-pieces")
+        fork = self.fork().name
+        alias = self.client("HEAD", f"/{fork}/dlo-deleted").headers["X-Object-Manifest"]
+        self.client("POST", f"/{fork}/dlo-deleted", headers={"X-Object-Manifest": alias})
+        self.assertEqual(self.client("GET", f"/{fork}/dlo-deleted").body, b"old segments")
+        segment = json.loads(self.client("GET", f"/{fork}/slo-deleted?multipart-manifest=get").body)[0]["name"]
+        self.assertEqual(self.client("GET", segment).body, b"old s")
+        self.assertIn(b"Number Deleted: 1", self.client("POST", "?bulk-delete", segment.encode()).body)
+
+        for name, option in kinds.items():
+            (work / name).write_bytes(b"newer segments")
+            swift(*(("delete", fork, name) if "deleted" in name else ("upload", fork, name, "-S", "5", option)))
+        self.assertEqual(self.client("GET", f"/{fork}/dlo-replaced").body, b"newer segments")
+        swift("delete", fork)
+        self.assertEqual(self.client.names(f"/{fork}_segments"), [])
+        for name in kinds:
+            self.assertEqual(self.get(name), b"old segments", name)
 
     def test_names(self):
         for name in ("Upper", "a--b", "-a", "a.", "a%2Fb", "x" * 41, ""):

@@ -113,6 +113,25 @@ extension BucketPermit {
         return try await readHead().base?.parent == fork.base
     }
 
+    /// Where the symlinks on a page of a fork's listing lead, by their rows' names. An inherited one's row names the
+    /// ancestor, and only its record says that it is inherited.
+    package func inheritedLinks(among rows: [TableRow], of head: TableHead) async throws -> [[UInt8]: ObjectKind.Link] {
+        let ancestors = head.ancestors
+        let candidates = rows.filter { row in
+            row.storedType?.link.map { ancestors.contains($0.target(from: account).container) } ?? false
+        }
+        let live = ContainerFacts(of: table.hash, head: head)
+        let shown = table.snapshot.flatMap(live.snapshots.snapshot(number:)).map(live.viewing) ?? live
+        var links: [[UInt8]: ObjectKind.Link] = [:]
+        try await request.forEach(candidates.count, width: 16) { [loop] index in
+            let name = candidates[index].name
+            guard let target = shown.target(name, in: loop.cluster) else { throw OperationError(.unknownPolicy) }
+            let link = try await loop.records.find(target)?.head.meantLink
+            links[name] = link
+        }
+        return links
+    }
+
     /// Fails for a new bucket whose name looks like that of a snapshot.
     package func requireOrdinaryName() async throws {
         guard let (stem, _) = SnapshotName.split(name), loop.cluster.formats >= .release1Point1 else { return }

@@ -125,7 +125,8 @@ package struct FoundObject {
         if !options.isRaw { view.contentType = Array("application/json; charset=utf-8".utf8)[...] }
         // Clients delete the segments that they find in it, which must not be those of a fork's parent.
         guard options.isRaw || options.wantsManifest && options.readsBody && head.hasInheritedLinks else { return }
-        let manifest = Array(try await readManifest().readableBytesView)
+        var manifest = Array(try await readManifest().readableBytesView)
+        if head.hasInheritedLinks { manifest = SharedSegments.shown(manifest, in: head.container) }
         guard let text = options.isRaw ? StaticManifest.clientForm(of: manifest) : manifest else {
             throw Self.damagedManifest
         }

@@ -13,8 +13,10 @@ extension ObjectHead {
         var head = moved(to: fork)
         head.headers.removeAll { Self.notInherited.contains($0.name) }
         if deleteAt > time.seconds { head.deleteAt = 0 }
-        if let path = dynamicManifest.map({ PercentEncoding.decoded($0) }), path.starts(with: container + [Self.slash])
-        {
+        if let path = dynamicManifest.map({ PercentEncoding.decoded($0) }), link == nil, !isStaticManifest {
+            let segments = Array(path.prefix { $0 != Self.slash })
+            // A pair that changes nothing notes that they are shared; see `SharedSegments`.
+            guard segments == container else { return head.with(Self.renamedItem, segments + [Self.slash] + segments) }
             let moved = fork.container + path.dropFirst(container.count)
             head = head.with(ObjectMetadata.manifest, PercentEncoding.encoded(moved))
         }
@@ -41,7 +43,7 @@ extension ObjectHead {
     private static let maxRenamed = 32
     private static let slash = UInt8(ascii: "/")
 
-    /// Whether it is a symlink or a static manifest that a fork has inherited.
+    /// Whether it is a symlink or a manifest that a fork has inherited.
     package var hasInheritedLinks: Bool { item(Self.renamedItem) != nil }
 
     private var renamed: [(old: [UInt8], new: [UInt8])] {
@@ -64,6 +66,16 @@ extension ObjectHead {
         return ObjectKind.Link(
             path: PercentEncoding.encoded(target.container + [Self.slash] + target.object), account: link.account,
             etag: link.etag, size: link.size, largeETag: link.largeETag)
+    }
+
+    /// Its `X-Object-Manifest` as clients are to see it.
+    package var shownDynamicManifest: [UInt8]? {
+        guard let path = dynamicManifest.map({ PercentEncoding.decoded($0) }) else { return nil }
+        let segments = Array(path.prefix { $0 != Self.slash })
+        guard segments != container, renamed.contains(where: { $0.old == segments && $0.new == segments }) else {
+            return dynamicManifest
+        }
+        return PercentEncoding.encoded(SharedSegments.alias(of: segments) + path.dropFirst(segments.count))
     }
 
     /// `meaning(of:)` for the text of its static manifest.

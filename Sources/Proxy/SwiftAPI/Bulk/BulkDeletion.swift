@@ -82,6 +82,10 @@ final class BulkDeletion {
     }
 
     private func deleteObject(_ name: ObjectName, version: VersionID?) async throws {
+        if let shared = SharedSegments.container(ofAlias: name.container) {
+            _ = try await request.gate.permit(.getObject, on: ObjectName(name.account, shared, name.object))
+            return
+        }
         let permit = try await request.gate.permit(.deleteObject, on: name, version: version.map { .version($0) })
         let deletion: Deletion
         do {

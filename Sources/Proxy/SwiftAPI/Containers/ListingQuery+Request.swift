@@ -48,7 +48,9 @@ extension ListingQuery {
 
 extension StoredType {
     /// The further fields that a listing has for large objects, symlinks and objects with versions.
-    func listed(_ name: [UInt8], in container: TableHead) -> [ListingRenderer.Field] {
+    ///
+    /// - Parameter meant: see `BucketPermit.inheritedLinks`.
+    func listed(_ name: [UInt8], in container: TableHead, meant: ObjectKind.Link?) -> [ListingRenderer.Field] {
         guard manifest != nil || link != nil || pointer != nil else { return [] }
         var fields: [ListingRenderer.Field] = []
         if let etag = manifest?.etag ?? link?.largeETag ?? pointer?.largeETag {
@@ -60,7 +62,7 @@ extension StoredType {
             fields.append(.flag("version_symlink", true))
         }
         if let link {
-            fields.append(.text("symlink_path", link.location(from: container.account)))
+            fields.append(.text("symlink_path", (meant ?? link).location(from: container.account)))
             if let etag = link.etag { fields.append(.text("symlink_etag", etag)) }
             if let size = link.size { fields.append(.number("symlink_bytes", size)) }
         }

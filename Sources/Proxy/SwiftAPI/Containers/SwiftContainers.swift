@@ -24,7 +24,12 @@ enum SwiftContainers {
         let page = try await permit.list(query.list(permit.table), conditions: conditions)
         let state = try await permit.recount(page.state)
         guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
-        let body = try render(page, of: head, as: query.format, now: request.now)
+        var links: [[UInt8]: ObjectKind.Link] = [:]
+        if head.isFork {
+            let rows = try page.entries().compactMap { if case .row(let row) = $0 { row } else { nil } }
+            links = try await permit.inheritedLinks(among: rows, of: head)
+        }
+        let body = try render(page, of: head, links: links, as: query.format, now: request.now)
         return query.response(headers(of: head, state, permit), body: body, isEmpty: page.count == 0)
     }
 
@@ -86,9 +91,10 @@ enum SwiftContainers {
         return headers
     }
 
-    private static func render(_ page: ListingPage, of head: TableHead, as format: ListingFormat, now: Timestamp) throws
-        -> ByteBuffer
-    {
+    private static func render(
+        _ page: ListingPage, of head: TableHead, links: [[UInt8]: ObjectKind.Link], as format: ListingFormat,
+        now: Timestamp
+    ) throws -> ByteBuffer {
         var renderer = ListingRenderer(.container, named: head.container, format: format)
         var body = ByteBuffer()
         body.reserveCapacity(64 + page.count * 192)
@@ -102,8 +108,8 @@ enum SwiftContainers {
                 renderer.object(
                     name: row.name, hash: type.pointer?.etag ?? ByteText.hex(value?.etag ?? []),
                     bytes: UInt64(clamping: type.size(of: row.bytes)), contentType: type.visible,
-                    lastModified: ObjectDate(row.timestamp, now: now).ticks, also: type.listed(row.name, in: head),
-                    into: &body)
+                    lastModified: ObjectDate(row.timestamp, now: now).ticks,
+                    also: type.listed(row.name, in: head, meant: links[row.name]), into: &body)
             }
         }
         renderer.end(into: &body)

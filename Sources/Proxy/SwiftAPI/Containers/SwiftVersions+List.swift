@@ -24,7 +24,12 @@ extension SwiftVersions {
 
         var headers = SwiftContainers.headers(of: head, page.state, permit)
         headers.append("Content-Type", ListingFormat.json.contentType)
-        return ProxyResponse(.ok, headers, body: render(listing.items, of: head, now: permit.request.now))
+        var links: [[UInt8]: ObjectKind.Link] = [:]
+        if head.isFork {
+            let rows = listing.items.compactMap { if case .version(let row, _, _) = $0 { row } else { nil } }
+            links = try await permit.inheritedLinks(among: rows, of: head)
+        }
+        return ProxyResponse(.ok, headers, body: render(listing.items, of: head, links: links, now: permit.request.now))
     }
 
     private static func parseListing(_ request: ProxyRequest) throws -> (ListingQuery, VersionListing.Marker?) {
@@ -53,7 +58,9 @@ extension SwiftVersions {
         return .version(query.marker, id)
     }
 
-    private static func render(_ items: [VersionListing.Item], of head: TableHead, now: Timestamp) -> ByteBuffer {
+    private static func render(
+        _ items: [VersionListing.Item], of head: TableHead, links: [[UInt8]: ObjectKind.Link], now: Timestamp
+    ) -> ByteBuffer {
         var renderer = ListingRenderer(.container, named: head.container, format: .json)
         var body = ByteBuffer()
         body.reserveCapacity(64 + items.count * 256)
@@ -71,8 +78,8 @@ extension SwiftVersions {
                 renderer.object(
                     name: name, hash: ByteText.hex(value?.etag ?? []),
                     bytes: UInt64(clamping: type.manifest?.size ?? row.bytes), contentType: type.visible,
-                    lastModified: ObjectDate(row.timestamp, now: now).ticks, also: fields + type.listed(name, in: head),
-                    into: &body)
+                    lastModified: ObjectDate(row.timestamp, now: now).ticks,
+                    also: fields + type.listed(name, in: head, meant: links[row.name]), into: &body)
             }
         }
         renderer.end(into: &body)

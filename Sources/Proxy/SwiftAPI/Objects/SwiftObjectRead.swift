@@ -64,7 +64,8 @@ enum SwiftObjectRead {
         if object.deleteAt > 0 { headers.append("X-Delete-At", object.deleteAt) }
         guard let url = request.swift.temporaryURL else {
             for item in object.headers where !S3Item.isOne(item.name) {
-                let target = item.name == ObjectMetadata.linkTarget ? object.meantLink?.path : nil
+                var target = item.name == ObjectMetadata.linkTarget ? object.meantLink?.path : nil
+                if item.name == ObjectMetadata.manifest { target = object.shownDynamicManifest }
                 headers.append(MetadataItem(name: item.name, value: target ?? item.value))
             }
             return headers

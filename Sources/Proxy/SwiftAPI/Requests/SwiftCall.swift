@@ -63,7 +63,7 @@ final class SwiftCall: APICall {
 
     func handle(_ request: ProxyRequest) async throws -> ProxyResponse {
         switch task {
-        case .endpoint(let endpoint): return try await handle(request, endpoint)
+        case .endpoint(let endpoint): return try await handle(request, endpoint.resolvingAlias(for: request))
         case .report(let reports): return try await SwiftOperators.get(request, reports: reports)
         case .page(let type, let body): return request.response(.ok, contentType: type, body: ByteBuffer(bytes: body))
         case .refuse(let error): throw error
@@ -101,6 +101,12 @@ final class SwiftCall: APICall {
         }
         guard endpoint.account != nil else { return try await SwiftPublic.respond(to: request) }
         guard let route else { throw OperationError(.methodNotAllowed) }
+        if operation == .deleteObject, case .object(let account, let container, let object) = endpoint,
+            let shared = SharedSegments.container(ofAlias: container)
+        {
+            _ = try await request.gate.permit(.getObject, on: ObjectName(account, shared, object))
+            return ProxyResponse(.noContent, request.htmlHeaders())
+        }
         return try await route.run(request, self)
     }
 
@@ -293,5 +299,16 @@ extension ProxyRequest {
         var headers = headers(capacity: capacity)
         headers.append("Content-Type", "text/html; charset=UTF-8")
         return headers
+    }
+}
+
+extension GatewayEndpoint {
+    /// A read through an alias of `SharedSegments` is one of the container itself.
+    fileprivate func resolvingAlias(for request: ProxyRequest) -> GatewayEndpoint {
+        guard let name = container.flatMap(SharedSegments.container(ofAlias:)), let account, request.isRead else {
+            return self
+        }
+        return object.map { .object(account: account, container: name, object: $0) }
+            ?? .container(account: account, container: name)
     }
 }
