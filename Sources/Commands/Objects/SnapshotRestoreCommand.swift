@@ -111,7 +111,7 @@ struct SnapshotRestoreCommand: SnapshotSubcommand {
         defer { status.clear() }
         let parameters = [
             "name": name, "prefix": prefix, "key": key, "keep-new": "\(keepNew)", "keep-lifecycle": "\(keepLifecycle)",
-            "remove-policy": "\(removePolicy)",
+            "remove-policy": "\(removePolicy)", "undo": SnapshotClient.newUndoName(),
         ]
         var total = Outcome()
         try snapshots.forEachPage("POST", "snapshot-restore", parameters) { document in

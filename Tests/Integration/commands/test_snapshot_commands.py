@@ -8,7 +8,7 @@ import unittest
 from harness import s3
 from harness.barriers import run_workers
 from harness.command_user import Terminal
-from harness.object_commands import CommandTestCase, Relay, document
+from harness.object_commands import CommandTestCase, Relay, document, error
 from harness.operating import s3_client
 from harness.ringfort import ringfort
 
@@ -100,6 +100,22 @@ class SnapshotCommandTests(CommandTestCase):
             self.assertEqual(self.snapshot("restore", "good", option, known)["restored"], 0)
         for words in (("--key", "a/"), ("--prefix", "typo"), ("--key", "typo", "--dry-run")):
             self.refused("neither the snapshot nor", "bucket", "snapshot", "restore", self.name, "good", *words)
+        self.snapshot("restore", undo)
+        self.assertEqual(self.objects(), damaged)
+
+    def test_a_restore_whose_response_is_lost_has_one_undo(self):
+        damaged = self.take_and_damage()
+        relay = self.enterContext(Relay(self.store.port))
+
+        def lose_first_response(request):
+            if request.command == "POST":
+                relay.inject(lambda request: None)
+                return request.forward() and error(503, "SlowDown")
+
+        relay.inject(lose_first_response)
+        self.variables["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{relay.server_port}"
+        undo = self.snapshot("restore", "good")["undo"]
+        self.assertEqual((self.objects(), self.names()), (BEFORE, ["good", undo]))
         self.snapshot("restore", undo)
         self.assertEqual(self.objects(), damaged)
 

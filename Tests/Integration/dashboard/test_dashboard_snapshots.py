@@ -1,6 +1,7 @@
 """A bucket's snapshots in the dashboard, for a project's member and for a user of `minio server`."""
 # run.py: level=ci part=cloud
 
+import base64
 import unittest
 
 from harness.dashboard_client import MARKUP, Cloud
@@ -47,6 +48,12 @@ class SnapshotPageTests(unittest.TestCase):
         self.assertEqual(user.submit(user.click(row("good"), "Fork"), name="present").status, 409)
         user.do(row("good"), "Restore", deletes="on")
         self.assertEqual(contents(), BEFORE)
+
+        # A restore goes on that has skipped two keys, and whose undo is snapshot 1.
+        user.upload("main/top", b"late")
+        token = base64.urlsafe_b64encode(b"1:").decode().rstrip("=")
+        rest = user.post(f"objects?action=restore&id=main--at-good%2F&after=2%3A{token}")
+        self.assertIn("Left 3 object(s)", rest.message)
 
         user.do(tab(), "Add schedule")
         user.do(row("nightly", "bucket-schedules"), "Run now")

@@ -96,6 +96,31 @@ import Timetables
         #expect(due == [false, true, false, true])
     }
 
+    @Test func aClaimThatHasLostToARivalDoesNotRun() throws {
+        var due = try Self.schedule(last: 1)
+        due.nextRun = 0
+        var (lost, won) = (due, due)
+        let first = [lost.claim(by: "a", at: 100, retry: 400), won.claim(by: "b", at: 100, retry: 400)]
+        // Both try again, and find what a majority has accepted.
+        let second = [won.claim(by: "a", at: 100, retry: 400), won.claim(by: "b", at: 100, retry: 400)]
+        #expect(first == [true, true] && second == [false, true])
+    }
+
+    @Test func oneOfSeveralNodesClaimsARun() async throws {
+        let cluster = try await store()
+        let claims = try await cluster.run { loop in
+            let snapshots = BucketSnapshots(loop, cluster.container("c"))
+            try await snapshots.changeSchedules { $0[0].nextRun = 0 }
+            var claims = 0
+            await loop.runSteps(6, width: 6) { _ in
+                if (try? await snapshots.claimRun(of: "noon")) == true { claims += 1 }
+            }
+            return claims
+        }
+        #expect(claims == 1)
+        try await cluster.stop()
+    }
+
     @Test func schedulesMustFitTheLimitOnSnapshots() throws {
         var hourly = try Self.schedule("hourly", at: "*:00", last: 1)
         hourly.lockDays = 6

@@ -121,5 +121,12 @@ package struct SnapshotClient {
             in: bucket.client.endpoint.region, headers: headers, exceptAfter: Self.refusal)
     }
 
+    /// For the snapshot that undoes one restore. A request that is sent again finds it by this name.
+    package static func newUndoName() -> String {
+        let digits = ObjectTime.now.description.filter(\.isNumber)
+        let suffix = String(UInt32.random(in: 0x1000_0000...UInt32.max), radix: 16)
+        return "before-restore-\(digits.prefix(8))-\(digits.suffix(6))-\(suffix)"
+    }
+
     package static func isDenial(_ error: any Error) -> Bool { (error as? S3Failure)?.status == 403 }
 }

@@ -24,13 +24,13 @@ extension BucketSnapshots {
 
     /// Reserves the run of a schedule that is due. False if another node has done so.
     func claimRun(of id: String) async throws(OperationError) -> Bool {
-        let now = loop.timestamps.next().seconds
+        let time = loop.timestamps.next()
         var isClaimed = false
+        // An attempt that has reached only a minority may win or lose, so the last one decides.
         try await amendSchedules { all, _, _ in
             guard let index = all.firstIndex(where: { $0.id == id }) else { return isClaimed = false }
-            guard all[index].isDue(at: now) else { return }
-            all[index].nextRun = min(now + Self.retrySeconds, all[index].timetable.next(after: now))
-            isClaimed = true
+            isClaimed = all[index].claim(
+                by: String(time.rawValue), at: time.seconds, retry: time.seconds + Self.retrySeconds)
         }
         return isClaimed
     }

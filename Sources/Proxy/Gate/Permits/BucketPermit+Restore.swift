@@ -27,12 +27,12 @@ extension BucketPermit {
 
     /// Restores one page. See `SnapshotRestore`.
     package func restore(
-        _ snapshot: Snapshot, _ selection: SnapshotDiff.Selection, keepsNew: Bool,
+        _ snapshot: Snapshot, _ selection: SnapshotDiff.Selection, keepsNew: Bool, undoName: String?,
         from position: SnapshotRestore.Position
     ) async throws -> SnapshotRestore.Page {
         defer { request.gateway.facts.remove(table.hash) }
         return try await SnapshotRestore(
-            loop: loop, table: table, source: snapshot, selection: selection, keepsNew: keepsNew
+            loop: loop, table: table, source: snapshot, selection: selection, keepsNew: keepsNew, undoName: undoName
         ).page(from: position)
     }
 }

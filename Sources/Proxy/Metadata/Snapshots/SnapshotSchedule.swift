@@ -17,6 +17,8 @@ package struct SnapshotSchedule: StoredValue, Equatable {
     package var nextRun: Int64?
     /// Why its last run has failed.
     package var problem: String?
+    /// Tells the last claim of a run from rival ones.
+    private var claimant: String?
 
     package static let item = Array("s3-snapshot-schedules".utf8)
     static let maxPerBucket = 8
@@ -35,6 +37,12 @@ package struct SnapshotSchedule: StoredValue, Equatable {
     /// Also if a clock that was ahead has put its run off.
     func isDue(at now: Int64) -> Bool {
         nextRun.map { $0 <= now || $0 > timetable.next(after: now + Self.maxLead) } ?? false
+    }
+
+    /// Reserves a run that is due until `retry`. Returns whether this claimant has it, also from an earlier call.
+    mutating func claim(by claimant: String, at now: Int64, retry: Int64) -> Bool {
+        if isDue(at: now) { (self.claimant, nextRun) = (claimant, min(retry, timetable.next(after: now))) }
+        return self.claimant == claimant
     }
 
     /// Deletes those of its own snapshots that neither its rule nor a lock keeps.

@@ -47,6 +47,8 @@ package struct SnapshotRestore {
     let selection: SnapshotDiff.Selection
     /// Whether keys that the snapshot lacks stay.
     let keepsNew: Bool
+    /// The client's name for the snapshot that undoes the restore, by which a repeated request finds it again.
+    let undoName: String?
 
     private static let width = 8
     /// A page ends after the batch in which its time is over.
@@ -59,6 +61,7 @@ package struct SnapshotRestore {
         var bucket = try await readBucket()
         var page = Page(
             undo: position.undo.flatMap(bucket.snapshots.snapshot(number:)).flatMap { $0.isVisible ? $0 : nil })
+        page.undo = page.undo ?? namedUndo(in: bucket)
         var marker: [UInt8]? = position.marker
         while let start = marker {
             let ofVersions = start.lexicographicallyPrecedes(VersionName.end)
@@ -87,12 +90,7 @@ package struct SnapshotRestore {
     {
         var outcomes = await attempt(batch, in: bucket, undo: page.undo)
         if outcomes.contains(where: { (try? $0.get()) == .needsUndo }) {
-            let name = "before-restore-" + SnapshotName.text(ofSecond: loop.timestamps.trustedSeconds)
-            var snapshots = BucketSnapshots(loop, table)
-            if bucket.base != nil {
-                snapshots.counted = try await loop.listings.recount(table, loop.replicas.read(table), waits: false)
-            }
-            page.undo = try await snapshots.take(name: name, origin: .restore, renames: true, sparing: source.number)
+            page.undo = try await takeUndo(of: bucket)
             bucket = try await readBucket()
             outcomes = await attempt(batch, in: bucket, undo: page.undo)
         }
@@ -110,6 +108,26 @@ package struct SnapshotRestore {
                     ?? "It could not be restored (\(error.asFailure.reason)). Repeat the restore."
                 page.failures.append((version?.object ?? name, version?.id, reason))
             }
+        }
+    }
+
+    private func namedUndo(in bucket: ContainerFacts) -> Snapshot? {
+        undoName.flatMap(bucket.snapshots.snapshot(named:)).flatMap { $0.origin == .restore ? $0 : nil }
+    }
+
+    private func takeUndo(of bucket: ContainerFacts) async throws(OperationError) -> Snapshot {
+        let name = undoName ?? "before-restore-" + SnapshotName.text(ofSecond: loop.timestamps.trustedSeconds)
+        var snapshots = BucketSnapshots(loop, table)
+        if bucket.base != nil {
+            snapshots.counted = try await loop.listings.recount(table, loop.replicas.read(table), waits: false)
+        }
+        do {
+            return try await snapshots.take(
+                name: name, origin: .restore, renames: undoName == nil, sparing: source.number)
+        } catch {
+            // The request that this one repeats may still be running.
+            guard error.kind == .conflict, let taken = namedUndo(in: try await readBucket()) else { throw error }
+            return taken
         }
     }
 

@@ -32,7 +32,7 @@ extension S3Snapshots {
         let parameters = request.s3.parameters
         try refuseUnknown(
             parameters,
-            known: ["snapshot-restore", "name", "prefix", "key", "keep-new", "keep-lifecycle", "remove-policy"])
+            known: ["snapshot-restore", "name", "prefix", "key", "keep-new", "keep-lifecycle", "remove-policy", "undo"])
         let (prefix, key) = (try name("prefix", in: request), try name("key", in: request))
         guard key == nil || prefix == nil && key != [] else {
             throw S3Error(.invalidArgument, "Give either a prefix, or a key that is not empty.")
@@ -40,6 +40,8 @@ extension S3Snapshots {
         let keepsNew = try flag("keep-new", in: parameters)
         let keepsLifecycle = try flag("keep-lifecycle", in: parameters) || key != nil || prefix ?? [] != []
         let removesPolicy = try flag("remove-policy", in: parameters)
+        let undoName = parameters.value(of: "undo").map { String(decoding: $0, as: UTF8.self) }
+        guard undoName.map(SnapshotName.isValid) ?? true else { throw S3Error(.invalidArgument, SnapshotName.rule) }
         let given = try S3ListQuery.continuation(in: parameters)
         guard let position = given.isEmpty ? SnapshotRestore.Position() : SnapshotRestore.Position(token: given) else {
             throw S3Error(.invalidArgument, "The continuation token provided is incorrect")
@@ -59,7 +61,8 @@ extension S3Snapshots {
         }
         let page = try await translatingErrors {
             try await permit.restore(
-                snapshot, key.map { .key($0) } ?? .prefix(prefix ?? []), keepsNew: keepsNew, from: position)
+                snapshot, key.map { .key($0) } ?? .prefix(prefix ?? []), keepsNew: keepsNew, undoName: undoName,
+                from: position)
         }
         let failures = page.failures.map {
             JSONValue(omittingNil: [
