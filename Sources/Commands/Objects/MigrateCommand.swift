@@ -157,7 +157,7 @@ struct MigrateCommand: EndpointCommand {
             BucketSources(
                 key: directory.open().accessKey, read: { try buckets.base(account: $0, bucket: $1) },
                 write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) },
-                isUnknown: { try buckets.isUnknown(account: $0, bucket: $1) }))
+                findLoss: { try buckets.loss(account: $0, bucket: $1, readsObjects: $2) }))
     }
 
     private func acceptLoss(at client: S3Client) throws {

@@ -18,6 +18,8 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
     package var account = ""
     /// The buckets that may still need MinIO's files. Their heads have the last word.
     package var filling: [String] = []
+    /// The buckets that have been served from those files, until a loss in them has been reported.
+    package var served: [String] = []
     /// Whether the owner has given those files up, because they are gone.
     package var isAbandoned = false
     /// Changes whenever MinIO starts on the drives. Only then are `digests` compared, which takes a walk.
@@ -73,6 +75,14 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
                 throw error
             }
         }
+    }
+
+    /// Keeps a bucket's files until the owner accepts the loss.
+    package mutating func noteLoss(of subject: String, in bucket: String) {
+        omissions.append("\(subject), which the store has lost")
+        omissionCount += 1
+        if !incompleteBuckets.contains(bucket) { incompleteBuckets.append(bucket) }
+        served.removeAll { $0 == bucket }
     }
 
     /// Whether a drive lacks this copy, as a new disk does.

@@ -123,13 +123,15 @@ class TakeoverTests(unittest.TestCase):
         shutil.rmtree(drives.paths[0] / "photos")
         self.assertEqual(drives.objects(), {"photos": {"a": b"a"}})
 
-    def test_a_bucket_that_the_store_has_lost_keeps_its_files(self):
+    def lose_the_disk(self, is_filled):
         drives = Drives(self.addCleanup, 1)
         with drives.minio():
             drives.s3.create_bucket(Bucket="photos")
             drives.s3.put_object(Bucket="photos", Key="a", Body=b"a")
         drives.server.start()
         eventually(lambda: "photos" in json.loads(drives.record.read_text())["digests"], "it is measured")
+        if is_filled:
+            drives.fill()
         drives.server.stop()
         shutil.rmtree(device := drives.data / "devices/d1")
         device.mkdir()
@@ -137,9 +139,22 @@ class TakeoverTests(unittest.TestCase):
         drives.server.start()
         drives.s3.create_bucket(Bucket="photos")
         drives.fill()
+        return drives
+
+    def test_a_bucket_that_the_store_has_lost_keeps_its_files(self):
+        drives = self.lose_the_disk(is_filled=False)
         self.assertIn("photos, which the store has lost", drives.findings()["minio-data-left-out"]["message"])
         self.assertEqual(run("migrate", drives.paths[0], "--delete-source").returncode, 1)
         self.assertTrue((drives.paths[0] / "photos/a/xl.meta").exists())
+
+    def test_a_bucket_that_is_lost_after_its_fill_keeps_its_files(self):
+        drives = self.lose_the_disk(is_filled=True)
+        files = drives.files_of_minio()
+        refused = run("migrate", drives.paths[0], "--delete-source")
+        self.assertEqual((refused.returncode, drives.files_of_minio()), (1, files))
+        self.assertIn("photos, which the store has lost", drives.findings()["minio-data-left-out"]["message"])
+        self.assertEqual(run_advice(refused.stdout, "--accept-loss").returncode, 0)
+        self.assertEqual(run("migrate", drives.paths[0], "--delete-source").returncode, 0)
 
     def test_the_console_shows_what_was_left_out(self):
         drives, port = Drives(self.addCleanup, 1), free_port()

@@ -108,6 +108,8 @@ extension MinIOStart {
         // It has last seen the buckets without their bases.
         member.proxy?.facts.removeAll()
         takeover.record.folders = Set(volumes.bucketFolders.map(\.name)).union(buckets).sorted()
+        let account = takeover.record.account
+        takeover.record.served = try buckets.filter { try sources.attachment(of: $0, in: account) != nil }
         try takeover.finish(with: report)
         for line in takeover.record.summary { progress.say(line) }
     }
@@ -129,7 +131,7 @@ extension Member {
         return BucketSources(
             key: identity.accessKey, read: { try buckets.base(account: $0, bucket: $1) },
             write: { try buckets.replaceBase(account: $0, bucket: $1, old: $2, new: $3) },
-            isUnknown: { try buckets.isUnknown(account: $0, bucket: $1) })
+            findLoss: { try buckets.loss(account: $0, bucket: $1, readsObjects: $2) })
     }
 }
 

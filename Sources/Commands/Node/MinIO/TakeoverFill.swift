@@ -65,20 +65,17 @@ final class TakeoverFill: @unchecked Sendable {
     /// A bucket without its base has been filled or deleted, or was lost with the store's disks. Then its files stay.
     private func noteEnded(besides attached: [BucketSources.Attachment]) throws {
         let ended = Set(record.filling).subtracting(attached.map(\.source.bucket))
-        let lost = try ended.subtracting(record.incompleteBuckets).sorted().filter {
-            try !record.isAbandoned && sources.isUnknown(record.account, $0)
+        let lost = try ended.intersection(record.isAbandoned ? [] : record.served).sorted().compactMap { bucket in
+            try sources.findLoss(record.account, bucket, false).map { (bucket: bucket, subject: $0) }
         }
         // Its deletion is forgotten after a while. The last ones are left to `pass`.
         let done = attached.isEmpty ? [] : ended.filter { record.digests[$0] != nil }
         guard !lost.isEmpty || !done.isEmpty else { return }
-        let omissions = lost.map { "the bucket \($0), which the store has lost while it was being copied" }
         try update { record in
-            record.omissions += omissions
-            record.omissionCount += lost.count
-            record.incompleteBuckets += lost
+            for loss in lost { record.noteLoss(of: loss.subject, in: loss.bucket) }
             record.filling.removeAll(where: done.contains)
         }
-        for omission in omissions { progress.say("Not copied: \(omission).") }
+        for loss in lost { progress.say("The store has lost \(loss.subject). MinIO's files of it stay.") }
     }
 
     private func attachments() throws -> [BucketSources.Attachment] {

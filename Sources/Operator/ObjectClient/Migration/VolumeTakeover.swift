@@ -4,7 +4,7 @@ package import MinIOStorage
 
 /// MinIO's files on the drives of `minio server`: whether they are still what was copied, and their deletion.
 ///
-/// Clients change the store after the copy, so the files are compared with the record and never with the store.
+/// Clients change the store after the copy, so the files are compared with the record, and the store with its listings.
 package struct VolumeTakeover {
     package var record: TakeoverRecord
 
@@ -166,29 +166,38 @@ package struct VolumeTakeover {
         let isComplete = record.omissionCount == 0 && record.filling.isEmpty
         let kept =
             isComplete ? [] : Set(record.incompleteBuckets + record.filling).sorted() + [TakeoverRecord.systemFolder]
-        let due = try Set(record.digests.keys).union(volume.buckets()).subtracting(kept)
+        var due = try Set(record.digests.keys).union(volume.buckets()).subtracting(kept)
         let buckets = due.filter { $0 != TakeoverRecord.systemFolder }.sorted()
         try confirm("Delete MinIO's files of \(buckets.count) bucket(s)? There is no way back to MinIO then.")
         try requireUnchanged(volume, isThorough: true, progress: progress)
         record.deleting = due.sorted()
         try record.save()
-        try noteFreed(buckets, of: volume)
         let unformatted = record.drives.filter { drive in
             !volume.drives.contains(drive) && ClusterDirectory.isDirectory("\(drive)/\(TakeoverRecord.systemFolder)")
         }
         let removal = VolumeRemoval(volume, others: unformatted)
         var remaining: [String] = []
         for bucket in buckets {
+            progress.say("Checking that the store still has \(bucket)")
+            if record.served.contains(bucket), let lost = try sources.findLoss(record.account, bucket, true) {
+                due.subtract([bucket, TakeoverRecord.systemFolder])
+                record.noteLoss(of: lost, in: bucket)
+                record.deleting = due.sorted()
+                try record.save()
+                continue
+            }
             progress.say("Deleting MinIO's files of \(bucket)")
+            try noteFreed([bucket], of: volume)
             remaining += try removal.remove(bucket: bucket)
         }
-        if kept.isEmpty { remaining += try removal.removeSystemFiles() }
+        if kept.isEmpty, record.omissionCount == 0 { remaining += try removal.removeSystemFiles() }
         record.digests = record.digests.filter { !due.contains($0.key) }
+        record.served.removeAll(where: due.contains)
         record.deleting = []
         // A folder that a start script makes again is a new bucket.
         record.folders.removeAll { name in !record.drives.contains { ClusterDirectory.isDirectory("\($0)/\(name)") } }
         try record.save()
-        var lines = ["Deleted MinIO's files of \(buckets.count) bucket(s)."]
+        var lines = ["Deleted MinIO's files of \(buckets.count(where: due.contains)) bucket(s)."]
         if !remaining.isEmpty { lines.append("These stay, because they hold other files: \(remaining.abridged).") }
         if !record.filling.isEmpty {
             lines.append(

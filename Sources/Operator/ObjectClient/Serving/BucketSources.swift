@@ -18,19 +18,20 @@ package struct BucketSources: Sendable {
     /// Returns `false` if the bucket's base is no longer `old`.
     package typealias Write =
         @Sendable (_ account: String, _ bucket: String, _ old: String?, _ new: String?) throws -> Bool
-    package typealias Test = @Sendable (_ account: String, _ bucket: String) throws -> Bool
+    package typealias FindLoss =
+        @Sendable (_ account: String, _ bucket: String, _ readsObjects: Bool) throws -> String?
 
     private let key: ClusterKey
     private let read: Read
     private let write: Write
-    /// Whether the store has neither a bucket nor its deletion. If it was served, it is lost, and not filled.
-    package let isUnknown: Test
+    /// What the store has lost of a bucket that was served, in words. Its source then has the only copy.
+    package let findLoss: FindLoss
 
-    package init(key: ClusterKey, read: @escaping Read, write: @escaping Write, isUnknown: @escaping Test) {
+    package init(key: ClusterKey, read: @escaping Read, write: @escaping Write, findLoss: @escaping FindLoss) {
         self.key = key
         self.read = read
         self.write = write
-        self.isUnknown = isUnknown
+        self.findLoss = findLoss
     }
 
     package func attachment(of bucket: String, in account: String) throws -> Attachment? {
@@ -57,7 +58,10 @@ package struct BucketSources: Sendable {
         var source = attachment.source
         try change(&source)
         guard source != attachment.source else { return }
-        _ = try write(attachment.account, source.bucket, attachment.id, source.sealed(with: key))
+        guard try !write(attachment.account, source.bucket, attachment.id, source.sealed(with: key)),
+            try read(attachment.account, source.bucket) != nil
+        else { return }
+        throw CommandError("another command has changed the source of \(source.bucket) meanwhile. Try again")
     }
 
     // MARK: Giving up

@@ -17,9 +17,10 @@ struct ServedBuckets {
     func resume(_ bucket: S3Location) throws -> Bool {
         guard let attachment = try sources.attachment(of: bucket.bucket, in: account) else {
             guard record.served[bucket.bucket] != nil else { return false }
-            guard try sources.isUnknown(account, bucket.bucket) else { return true }
+            guard try sources.findLoss(account, bucket.bucket, false) != nil else { return true }
             throw CommandError(
-                "it was served, and is missing here. If a client has deleted it, pass --skip-bucket \(bucket.bucket). "
+                "it was served, and the store no longer has that copy. If a client has deleted it, pass --skip-bucket "
+                    + "\(bucket.bucket). "
                     + "Otherwise keep the source, and move it again with --bucket \(bucket.bucket) and a new --record")
         }
         guard attachment.source.store == source.identity else { throw CommandError("it fills from another store") }
@@ -90,7 +91,13 @@ struct ServedBuckets {
             let reason = "the source has changed since clients were switched, and those changes may be missing here"
             result.findings.append(ImportFinding(kind: .outdated, name: "\(bucket)", reason: reason))
         }
-        guard let attachment = try sources.attachment(of: bucket.bucket, in: account) else { return result }
+        guard let attachment = try sources.attachment(of: bucket.bucket, in: account) else {
+            if let lost = try sources.findLoss(account, bucket.bucket, true) {
+                let reason = "the store has lost \(lost). Keep the source, and run `ringfort verify`"
+                result.findings.append(ImportFinding(kind: .missing, name: "\(bucket)", reason: reason))
+            }
+            return result
+        }
         result.isFilled = false
         var together = due
         together.add(survey.totals)

@@ -55,6 +55,10 @@ package final class SourceBucket: Sendable {
         location = S3Location(bucket: source.bucket)
         client = try source.isAbandoned ? nil : source.endpoint?.client()
         volume = try source.isAbandoned || source.endpoint != nil ? nil : MinIOVolume(source.drives)
+        // Another node, or a later mount, may have other drives at these paths. They would lack its keys.
+        guard volume?.deploymentID ?? source.store == source.store else {
+            throw CommandError("\(source.drives.joined(separator: ", ")) has the files of another MinIO")
+        }
     }
 
     /// Whether the details of a version take no request.

@@ -27,7 +27,8 @@ extension BucketSnapshots {
                 isCut = catalog.epoch < fence
                 guard isCut else { return [] }
                 catalog.epoch = fence
-                return [BucketBase.filled.header, FillProgress.removal]
+                let proof = head.base?.isForeign == true ? [BucketBase.migrated] : []
+                return [BucketBase.filled.header, FillProgress.removal] + proof
             }.epoch
         }
         await loop.outlastLeases()

@@ -29,6 +29,9 @@ package enum BucketBase: Equatable, Sendable {
     /// Detaches a bucket from its base.
     package static var removal: ObjectHead.Header { ObjectHead.Header(name: item, value: []) }
 
+    /// Stays when a base outside the store is detached. A bucket that was lost and created again lacks it.
+    static let migrated = ObjectHead.Header(name: Array("s3-migrated".utf8), value: Array("1".utf8))
+
     package var parent: Parent? { if case .snapshot(let parent) = self { parent } else { nil } }
     package var isForeign: Bool { if case .foreign = self { true } else { false } }
 

@@ -74,5 +74,6 @@ extension TableHead {
     /// The items about snapshots and bases. They are no settings, and mean nothing without the bucket's records.
     static let historyItems = [
         SnapshotCatalog.item, BucketBase.item, SnapshotSpace.item, FillProgress.item, CatalogCopy.mark.name,
+        BucketBase.migrated.name,
     ]
 }

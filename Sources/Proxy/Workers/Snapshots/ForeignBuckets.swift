@@ -1,3 +1,5 @@
+import Access
+import Daemon
 package import NIOCore
 import StorageWire
 
@@ -19,9 +21,22 @@ package struct ForeignBuckets: Sendable {
         throw ForeignProblem("\(account)/\(bucket) has lost its settings: run `ringfort bucket repair --all`")
     }
 
-    /// Whether the store has neither the bucket nor its deletion.
-    package func isUnknown(account: String, bucket: String) throws -> Bool {
-        try run(account, bucket) { try await $0.isUnknown($0.loop.replicas.read($0.table)) }
+    /// What the store has lost of a bucket that has had such a base, in words; `nil` if nothing. A client's deletion
+    /// is no loss.
+    ///
+    /// - Parameter readsObjects: whether to look for the record of each row too.
+    package func loss(account: String, bucket: String, readsObjects: Bool) throws -> String? {
+        guard try !run(account, bucket, { try await $0.isLost() }) else { return "the bucket \(bucket)" }
+        var marker: [UInt8]? = readsObjects ? [] : nil
+        while let after = marker {
+            let page = try run(account, bucket) { try await $0.findMissing(after: after) }
+            if let name = page.missing {
+                let first = ObjectName(Array(account.utf8), Array(bucket.utf8), name).label
+                return "objects in \(bucket), such as \(first)"
+            }
+            marker = page.next
+        }
+        return nil
     }
 
     /// Returns `false` if the base is not `old`. Without `old`, the bucket must be empty.
@@ -40,9 +55,37 @@ package struct ForeignBuckets: Sendable {
 }
 
 extension BucketSnapshots {
-    fileprivate func isUnknown(_ state: TableState) async throws(OperationError) -> Bool {
+    /// Whether the store has neither the bucket nor its deletion.
+    private func isUnknown(_ state: TableState) async throws(OperationError) -> Bool {
         guard !state.wasCreated else { return false }
         return try await loop.replicas.accountRow(of: table)?.deleted != true
+    }
+
+    fileprivate func isLost() async throws(OperationError) -> Bool {
+        let state = try await loop.replicas.read(table)
+        guard state.isLive, let head = state.head else { return try await isUnknown(state) }
+        // A later generation follows a deletion, which needs an empty bucket.
+        return head.base?.isForeign != true && head.storedItem(BucketBase.migrated.name) == nil
+            && head.generation == .never
+    }
+
+    /// A row of one page whose record has neither a replica nor a tombstone.
+    fileprivate func findMissing(after marker: [UInt8]) async throws(OperationError) -> (
+        missing: [UInt8]?, next: [UInt8]?
+    ) {
+        let page = try await loop.replicas.page(table, after: marker, limit: 1_000)
+        guard page.state.isLive, let head = page.state.head else { return (nil, nil) }
+        let facts = ContainerFacts(of: table.hash, head: head)
+        let rows = page.rows.filter { KeptName.isFrozen($0.name) && !$0.isPending }
+        var missing: [UInt8]?
+        try await loop.executor.forEach(rows.count, width: 32) { index async throws(OperationError) in
+            guard let target = facts.target(rows[index].name, in: loop.cluster) else {
+                throw OperationError(.unknownPolicy)
+            }
+            let read = try await loop.replicas.read(target, .head, newest: true)
+            if read.reply == nil, read.deletion == .never { missing = rows[index].name }
+        }
+        return (missing, page.next)
     }
 
     /// Whether the bucket's `CatalogCopy` has outlived its head.
