@@ -56,8 +56,9 @@ package struct Readiness: Equatable, Sendable {
 
     /// `nil` if the node is ready.
     package private(set) var obstacle: Obstacle?
-    /// Whether the other nodes can read and write everything without this one.
-    package private(set) var isStoppable = false
+    /// Sentences on why the other nodes cannot read and write everything without this one; `nil` if they can.
+    package private(set) var whyNeeded: String? = "It is stopping."
+    package var isStoppable: Bool { whyNeeded == nil }
     /// Whether this node reaches a quorum of every partition.
     package private(set) var isReadable = false
     package private(set) var isWritable = false
@@ -71,7 +72,7 @@ package struct Readiness: Equatable, Sendable {
     package init(of id: String, in map: ClusterMap, conditions: [String: NodeCondition]) {
         guard map.node(id) != nil, let own = conditions[id] else {
             obstacle = .removed
-            isStoppable = true
+            whyNeeded = nil
             return
         }
         let view = View(map: map, id: id, reached: conditions.filter { !own.unreached.contains($0.key) })
@@ -79,7 +80,7 @@ package struct Readiness: Equatable, Sendable {
         let (readable, writable) = (view.devices(\.readable), view.devices(\.writable))
         isReadable = quorums.allSatisfy { $0.canRead(readable) }
         isWritable = own.phase != .stopping && quorums.allSatisfy { $0.canWrite(writable) }
-        isStoppable = view.othersSuffice(quorums)
+        whyNeeded = view.whyNeeded(quorums)
         if own.phase == .stopping {
             obstacle = .stopping
         } else if quorums.contains(where: { $0.isDefault && $0.lacksMost(writable) }) {
@@ -139,18 +140,25 @@ private struct View {
         return condition.backfilling.isEmpty ? nil : .backfilling
     }
 
-    func othersSuffice(_ quorums: [RingQuorum]) -> Bool {
+    func whyNeeded(_ quorums: [RingQuorum]) -> String? {
         let others = reached.filter { $0.key != id && $0.value.phase == .serving && !unreached.contains($0.key) }
-        guard !otherGateways.isEmpty, keepsControlMajority(with: Set(others.keys)) else { return false }
+        guard !otherGateways.isEmpty else { return "No other node serves clients." }
+        guard keepsControlMajority(with: Set(others.keys)) else { return "The control nodes would lose their majority." }
         // A node with older rings does not know yet which partitions it lacks.
         let current = others.values.filter { map.previous == nil || $0.ringsVersion == map.version }
         let inSync = Set(current.flatMap(\.inSync))
         // A device misses fragments after any outage, without being out of sync. Only a replication pass shows it.
         let settled = inSync.intersection(current.flatMap(\.settled))
-        guard quorums.allSatisfy({ $0.canWrite($0.erasure == nil ? inSync : settled) }) else { return false }
-        guard let previous = map.previous else { return true }
+        if let short = quorums.first(where: { !$0.canWrite($0.erasure == nil ? inSync : settled) }) {
+            let lasting = map.restartOutages(of: id).map(\.message)
+            guard lasting.isEmpty else { return lasting.joined(separator: " ") }
+            return "Too few of their devices are up, in sync and not full for "
+                + (short.policy.map { "policy \($0.name)." } ?? "the listings.")
+        }
+        guard let previous = map.previous else { return nil }
         let healthy = Set(others.values.flatMap(\.healthy))
-        return RingQuorum.all(of: previous, policies: map.policies).allSatisfy { $0.canRead(healthy) }
+        let isReadable = RingQuorum.all(of: previous, policies: map.policies).allSatisfy { $0.canRead(healthy) }
+        return isReadable ? nil : "The rebalance still needs its data."
     }
 
     private func keepsControlMajority(with others: Set<String>) -> Bool {

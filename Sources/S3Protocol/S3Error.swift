@@ -65,6 +65,9 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
     case keyInvalidState = "KMS.KMSInvalidStateException"
     case keyNotFound = "KMS.NotFoundException"
     case invalidObjectName = "XMinioInvalidObjectName"
+    case minIOStorageFull = "XMinioStorageFull"
+    /// Amazon has no such error. This is the code of Ceph.
+    case insufficientCapacity = "InsufficientCapacity"
     case invalidTag = "InvalidTag"
     case invalidTargetBucketForLogging = "InvalidTargetBucketForLogging"
     case invalidToken = "InvalidToken"
@@ -134,6 +137,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
         case .internalError: 500
         case .notImplemented: 501
         case .serviceUnavailable, .slowDown: 503
+        case .insufficientCapacity, .minIOStorageFull: 507
         default: 400
         }
     }
@@ -221,6 +225,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
         case .preconditionFailed: "At least one of the preconditions you specified did not hold."
         case .requestTimeout: "No data arrived on the connection within the timeout period."
         case .requestTimeTooSkewed: "The difference between the request time and the server's time is too large."
+        case .insufficientCapacity, .minIOStorageFull: "The store is full."
         case .serviceUnavailable: "Service is unable to handle the request. Please try again."
         case .signatureDoesNotMatch:
             "The request signature we calculated does not match the signature you provided. Check your key and signing method."

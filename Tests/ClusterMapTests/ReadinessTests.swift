@@ -180,6 +180,26 @@ struct ReadinessTests {
         #expect(cluster.ready == "abc" && cluster.stoppable == "a")
     }
 
+    @Test func aRefusalToStopNamesThePolicy() throws {
+        var cluster = try Cluster(disks: 1, erasure: "2+1")
+        #expect(cluster["a"].whyNeeded?.hasPrefix("Policy p: While node a is down, even for a restart") == true)
+        cluster = try Cluster(disks: 2, erasure: "2+1")
+        cluster.statuses["a"]?.devices[0].settledVersion = -1
+        #expect(cluster["b"].whyNeeded?.hasSuffix("in sync and not full for policy p.") == true)
+    }
+
+    @Test(arguments: [(1, "2+1"), (2, "2+1"), (2, "4+2"), (2, "3+2"), (2, "2+2"), (4, "4+2"), (4, "8+4"), (4, "8+2")])
+    func theLayoutsWarningAgreesWithReadiness(disks: Int, code: String) throws {
+        let cluster = try Cluster(disks: disks, erasure: code)
+        for node in ["a", "b", "c"] { #expect(cluster[node].isStoppable == cluster.map.restartOutages(of: node).isEmpty) }
+    }
+
+    @Test(arguments: [("abc", 1, nil), ("abc", 2, "3+2"), ("abc", 4, "4+2"), ("abcd", 1, "2+2"), ("ab", 4, nil), ("abcde", 3, "8+2")])
+    func aProposedCodeLetsEveryNodeStop(names: String, disks: Int, code: String?) throws {
+        #expect(try Cluster(names, disks: disks).map.fittingCode()?.description == code)
+        if let code { #expect(try Cluster(names, disks: disks, erasure: code).stoppable == names) }
+    }
+
     @Test func aRemovedNodeMayStop() throws {
         let readiness = try Cluster()["z"]
         #expect(readiness.obstacle == .removed && readiness.isStoppable)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct S3ErrorTests {
     @Test(arguments: S3ErrorCode.allCases)
     func hasAnErrorStatusAndASentence(code: S3ErrorCode) {
-        #expect((400...503).contains(code.status))
+        #expect((400...507).contains(code.status))
         #expect(code.message.last == "." || code.message.allSatisfy { $0.isLetter || $0.isNumber || " -".contains($0) })
     }
 

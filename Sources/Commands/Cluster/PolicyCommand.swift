@@ -68,8 +68,11 @@ struct PolicyCommand: ParsableCommand {
         @Option(help: "The number of replicas (default: the same as the first policy).") var replicas: Int?
         @Option(
             help: ArgumentHelp(
-                "Store large objects as K data and M parity fragments, such as 4+2.",
-                discussion: "Needs K+M devices. Objects take (K+M)/K times their size and survive M lost fragments.",
+                "Store large objects as K data and M parity fragments, such as 4+2; auto chooses a code.",
+                discussion: """
+                    Needs K+M devices. Objects take (K+M)/K times their size and survive M lost fragments. auto takes \
+                    the cheapest code that keeps writing while a node is down.
+                    """,
                 valueName: "K+M"))
         var erasure: String?
         @Option(help: "Compress objects on the devices, where that saves space.") var compression = Compression.off
@@ -91,10 +94,10 @@ struct PolicyCommand: ParsableCommand {
                 throw ValidationError("--replicas is a number from 1 to 16")
             }
             guard let erasure else { return }
-            guard ErasureScheme(erasure) != nil else {
+            guard erasure == "auto" || ErasureScheme(erasure) != nil else {
                 throw ValidationError(
                     "--erasure is K+M, such as 4+2: two positive numbers with a sum of at most "
-                        + "\(ErasureScheme.maximumFragments)")
+                        + "\(ErasureScheme.maximumFragments); or auto")
             }
             guard replicas == nil, consistency == .strong else {
                 throw ValidationError("--erasure cannot be combined with --replicas or --consistency eventual")
@@ -102,11 +105,20 @@ struct PolicyCommand: ParsableCommand {
         }
 
         func run() throws {
-            let scheme = erasure.flatMap { ErasureScheme($0) }
+            let scheme = try erasure.map { try ErasureScheme($0) ?? fittingCode() }
             let policy = MapPolicy(
                 name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme,
                 compression: compression.algorithm, deviceClass: deviceClass.limit)
-            try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
+            let chosen = erasure == "auto" ? scheme.map { ", with the code \($0)" } : nil
+            try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added\(chosen ?? "")")
+        }
+
+        private func fittingCode() throws -> ErasureScheme {
+            let map = try options.ask { try $0.map() }
+            guard let scheme = map.fittingCode(for: deviceClass.limit) else {
+                throw CommandError(map.codeAdvice(for: deviceClass.limit))
+            }
+            return scheme
         }
     }
 

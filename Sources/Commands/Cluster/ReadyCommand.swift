@@ -65,6 +65,7 @@ struct ReadyCommand: ParsableCommand {
         if options.json {
             let value = JSONValue(fields: [
                 "ready": readiness.reason == nil, "reason": readiness.reason, "stoppable": readiness.isStoppable,
+                "why_not_stoppable": readiness.whyNeeded,
             ])
             print(value.text)
         } else if !stoppable {
@@ -72,7 +73,8 @@ struct ReadyCommand: ParsableCommand {
         } else if readiness.isStoppable {
             print("The node may be stopped.")
         } else {
-            print("The other nodes cannot serve everything without this one. `ringfort status` shows their state.")
+            let reason = readiness.whyNeeded ?? "`ringfort status` shows their state."
+            print("The other nodes cannot serve everything without this one. \(reason)")
         }
         if !passes(readiness) { throw ExitCode.failure }
     }

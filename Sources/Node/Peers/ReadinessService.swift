@@ -56,7 +56,7 @@ package final class ReadinessService: Sendable {
         calls.own.serveLater(NodeReadiness.call) { [weak self] _, respond in
             guard let self else { return respond(.failure(StorageFailure(.closing))) }
             readiness().whenSuccess {
-                respond(.success(NodeReadiness(reason: $0.obstacle?.reason, isStoppable: $0.isStoppable)))
+                respond(.success(NodeReadiness(reason: $0.obstacle?.reason, whyNeeded: $0.whyNeeded)))
             }
         }
     }

@@ -8,9 +8,12 @@ package struct NodeReadiness: StoredValue {
     /// Why it is not ready; `nil` if it is.
     package let reason: String?
     package let isStoppable: Bool
+    /// Why it is not stoppable. Version 1.0 does not say.
+    package let whyNeeded: String?
 
-    package init(reason: String?, isStoppable: Bool) {
+    package init(reason: String?, whyNeeded: String?) {
         self.reason = reason
-        self.isStoppable = isStoppable
+        self.whyNeeded = whyNeeded
+        isStoppable = whyNeeded == nil
     }
 }

@@ -139,7 +139,8 @@ extension ProxyRequest {
         guard let service = gateway.users.distantIdentity, !service.knows(question, now: gateway.now()) else { return }
         let isReachable: Bool = await waitForOtherThread { service.ask(question, now: gateway.now(), then: $0) }
         guard isReachable else {
-            throw OperationError(StorageFailure(.unreachable, "the identity service is unreachable"))
+            throw OperationError.noIdentityService
+                .caused(by: .storage(StorageFailure(.unreachable, "the identity service is unreachable")))
         }
     }
 }

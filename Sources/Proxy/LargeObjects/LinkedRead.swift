@@ -89,7 +89,7 @@ struct LinkedRead {
         do {
             return try await loop.records.opening(target, wantsBody: wantsBody, newest: newest, whileConnected: client)
         } catch {
-            throw error.failure == nil ? error : OperationError(.unavailable)
+            throw error.failure == nil ? error : error.asOutage
         }
     }
 
@@ -115,12 +115,12 @@ struct LinkedRead {
         // Without a tombstone the version is lost, and an older one must not silently take its place.
         // With eventual consistency the pointer may be stale, and a repair would overwrite a newer object.
         guard !isDangling || isDeleted && !pointer.key.key.isEventual else { throw OperationError(.notFound) }
-        guard missed.count < Self.maxMisses else { throw OperationError(.unavailable) }
+        guard missed.count < Self.maxMisses else { throw .changedMeanwhile }
         missed.append(pointer.version)
         walk = pointer.walk
         guard isDangling else { return pointer.key }
         do { try await VersionStack(loop, pointer.key).repair(deleted: pointer.version) } catch {
-            throw OperationError(.unavailable)
+            throw error.asOutage
         }
         return pointer.key
     }

@@ -24,7 +24,7 @@ struct ObjectLocator {
             else { return try await locate(name) }
             let part = object.beside(name.object)
             // The part may have moved to a storage policy that this node does not know yet.
-            guard !part.primaries.isEmpty else { throw OperationError(.unavailable) }
+            guard !part.primaries.isEmpty else { throw .unknownPolicy }
             return WritePlan(part)
         }
     }
@@ -54,7 +54,7 @@ struct ObjectLocator {
     }
 
     private static func exists(_ copy: ObjectTarget, _ loop: ProxyLoop) async throws(OperationError) -> Bool {
-        do { return try await loop.records.find(copy) != nil } catch { throw OperationError(.unavailable) }
+        do { return try await loop.records.find(copy) != nil } catch { throw error.asOutage }
     }
 }
 
@@ -77,7 +77,7 @@ final class AccountObjects {
     func locate(_ name: ObjectName) async throws(OperationError) -> WritePlan {
         guard name.account == account else { throw OperationError(.notFound) }
         guard let plan = try await container(name.container).plan(for: name.object, in: loop.cluster) else {
-            throw OperationError(.unavailable)
+            throw .unknownPolicy
         }
         return plan
     }
@@ -90,7 +90,8 @@ final class AccountObjects {
     private func container(_ name: [UInt8]) async throws(OperationError) -> ContainerFacts {
         if let known = containers[name] { return known }
         let table = TableTarget(cluster: loop.cluster, account: account, container: name)
-        guard let state = try? await loop.replicas.read(table) else { throw OperationError(.unavailable) }
+        let state: TableState
+        do { state = try await loop.replicas.read(table) } catch { throw error.asOutage }
         guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
         let container = ContainerFacts(of: table.hash, head: head)
         remember(container)

@@ -365,6 +365,7 @@ package final class SegmentStream: BodyStream {
 extension OperationError {
     /// For a body that could not be read. Clients retry after 503, but not after 409.
     static func unreadable(_ stream: (any BodyStream)?) -> OperationError {
-        OperationError((stream as? SegmentStream)?.isUnavailable == false ? .conflict : .unavailable)
+        guard (stream as? SegmentStream)?.isUnavailable != false else { return OperationError(.conflict) }
+        return OperationError(.unavailable, "No intact replica of the object's data can be read now. Please try again.")
     }
 }

@@ -39,7 +39,7 @@ package struct ArchivedVersions {
         async throws(OperationError)
     {
         let record: ObjectRecord?
-        do { record = try await loop.records.find(plan.key) } catch { throw OperationError(.unavailable) }
+        do { record = try await loop.records.find(plan.key) } catch { throw error.asOutage }
         guard let record else { return }
         if let error = refusal?(record.reply) { throw error }
         guard upload == nil || record.head.upload != upload else { return }
@@ -61,14 +61,15 @@ package struct ArchivedVersions {
         do {
             _ = try await PartsCopy.transfer(loop, plan.key, to: { place(name(at: $0), in: archive) })
         } catch {
-            throw OperationError(.unavailable)
+            throw error.failure?.reason == .full ? error : error.asOutage
         }
     }
 
     /// `nil` if the archive does not exist.
     private func openArchive() async throws(OperationError) -> ContainerFacts? {
-        guard let state = try? await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority) else {
-            throw OperationError(.unavailable)
+        let state: TableState
+        do { state = try await loop.replicas.read(table, acceptsMinority: loop.cluster.acceptsMinority) } catch {
+            throw error.asOutage
         }
         guard state.isLive, let head = state.head else { return nil }
         return ContainerFacts(destination: table, head: head, loop)
@@ -99,7 +100,7 @@ package struct ArchivedVersions {
             if let deletion = try await restore(from: archive, hasObject: record != nil, expected) { return deletion }
         } else if let archive {
             guard let marker = place(name(at: loop.timestamps.next()), in: archive) else {
-                throw OperationError(.unavailable)
+                throw .unknownPolicy
             }
             try await loop.records.putEmpty(at: marker.key, ObjectMetadata(contentType: StoredType.deleteMarker))
         }

@@ -172,7 +172,7 @@ private final class LoopRouter: @unchecked Sendable {
                     waiting.end { accept(head, of: host, names, loop, exchange) }
                 }
             }
-            return isAsked ?? false ? waiting : swift.refuse(OperationError(.unavailable), head, loop, exchange)
+            return isAsked ?? false ? waiting : swift.refuse(OperationError.noIdentityService, head, loop, exchange)
         }
     }
 
@@ -186,7 +186,7 @@ private final class LoopRouter: @unchecked Sendable {
             bound.eventLoop.execute { [self] in
                 let (loop, waiting) = bound.value
                 waiting.end {
-                    guard isAnswered else { return swift.refuse(OperationError(.unavailable), head, loop, exchange) }
+                    guard isAnswered else { return swift.refuse(OperationError.noIdentityService, head, loop, exchange) }
                     // There may be another one: that of a service.
                     return accept(head, loop, exchange)
                 }

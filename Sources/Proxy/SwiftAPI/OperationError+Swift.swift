@@ -29,6 +29,7 @@ extension OperationError {
         case .rateLimited: 498
         case .notImplemented: 501
         case .unavailable: 503
+        case .full: 507
         }
     }
 

@@ -13,11 +13,13 @@ package struct OperationError: Error, Equatable, Sendable {
         case superseded
         /// No majority of the replicas, or no capacity. The outcome of a write is unknown.
         case unavailable
+        /// The disks have no room. Only `forClient` makes it: before that, the cause says so.
+        case full
     }
 
     /// Where an error comes from, if that is not a check of the request itself.
     package enum Cause: Equatable, Sendable {
-        /// For the log, never for a client.
+        /// For the log. A client gets what `forClient` makes of it.
         case storage(StorageFailure)
         case key(EncryptionProblem)
         /// A quota or another rule of the bucket has ended an upload before its commit.
@@ -51,7 +53,7 @@ package struct OperationError: Error, Equatable, Sendable {
         switch problem {
         case .privateKey: self.init(.forbidden, EncryptionProblem.privateKeyMessage)
         case .refused(let refusal): self.init(.forbidden, refusal.message)
-        case .unavailable: self.init(.unavailable)
+        case .unavailable: self.init(.unavailable, KeyRefusal.unavailable.message)
         case .needsKey, .wrongKey, .noStoreKey: self.init(.forbidden)
         }
         cause = .key(problem)

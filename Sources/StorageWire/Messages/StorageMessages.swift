@@ -140,7 +140,7 @@ package struct StorageFailure: Error, Equatable, Sendable {
     }
 
     package var reason: Reason
-    /// For the log, never for a client.
+    /// For the log. Clients see only that of `busy` and `refused`, which must name no node, address or path.
     package var detail: String
 
     package init(_ reason: Reason, _ detail: String = "") {

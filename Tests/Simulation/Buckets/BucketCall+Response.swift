@@ -14,7 +14,7 @@ extension BucketCall {
         guard let response = HTTPResponse(bytes) else { return }
         let document = try? XMLElement(parsing: response.body, maxElements: 100_000)
         status = status(of: response, document)
-        guard status != 503 else { return }
+        guard status != 503, status != 507 else { return }
         // Until the upgrade is finished, the other settings can leave no room for one more.
         let lacksRoom = status == 400 && text(response.body).contains("settings are too long together")
         guard status < 300 || expectedErrors.contains(status) || expectsRefusal && status == 403 || lacksRoom else {

@@ -20,7 +20,8 @@ struct ObjectCommand: ParsableCommand {
             abstract: "Show where an object's replicas belong and what each device has.",
             discussion: """
                 Prints the partition, its primary and handoff devices, and the version of the object on each. If the \
-                store is not running, only the locations are shown.
+                store is not running, only the locations are shown. In a bucket with versions, the same follows for \
+                the current version.
 
                 Example:
                   ringfort object where --data ./data AUTH_admin/demo/README.md
@@ -37,8 +38,24 @@ struct ObjectCommand: ParsableCommand {
             }
             let questions = try ReplicaQuestions(ClusterDirectory(data))
             defer { questions.close() }
-            let hash = questions.identity.hasher.hash(account: path.account, container: container, object: object)
             let policy = try questions.policy(path.account, container)
+            func locate(_ name: [UInt8]) throws -> Record {
+                let hash = questions.identity.hasher.hash(account: path.account, container: container, object: name)
+                return try record(hash, policy, questions)
+            }
+            let key = try locate(object)
+            let version = try key.currentVersion.map { (id: $0, record: try locate(VersionName.encode(object, $0))) }
+            let id = version.map { String(decoding: $0.id.text, as: UTF8.self) }
+            guard json else {
+                print(key.text)
+                if let id, let version { print("\nversion \(id): \(version.record.text)") }
+                return
+            }
+            let more = JSONValue(omittingNil: ["version": version?.record.json.adding(["id": id])])
+            print(JSONValue(fields: ["name": "\(path)"]).merging(key.json).merging(more).text)
+        }
+
+        private func record(_ hash: PathHash, _ policy: Int, _ questions: ReplicaQuestions) throws -> Record {
             let ring = try questions.ring(.object(policy: policy))
             let partition = ring.partition(of: hash)
             let primaries = try holdings(ring.primaries(of: partition).map { $0 }, ring, hash, policy, questions)
@@ -52,7 +69,10 @@ struct ObjectCommand: ParsableCommand {
             let shared = try questions.links(of: hash, policy: policy, records: records, verifying: false).map {
                 Holding(device: $0, holds: JSONValue(fields: ["state": $1.rawValue]), text: $1.rawValue)
             }
-            show(path, partition, hash, primaries, handoffs, fragments, shared)
+            return Record(
+                hash: hash, partition: partition, primaries: primaries, handoffs: handoffs, fragments: fragments,
+                shared: shared,
+                currentVersion: ReplicaQuestions.newest(records).flatMap { try? ObjectHead(decoding: $0.head) }?.currentVersion)
         }
 
         struct Holding {
@@ -93,8 +113,9 @@ struct ObjectCommand: ParsableCommand {
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
                 let head = try? ObjectHead(decoding: object.head)
                 let etag = head.map { ByteText.hex($0.etag) } ?? []
-                let bytes =
+                let own =
                     SharedBody.mayBeIn(object) ? ObjectHead.size(of: object.head) : FragmentedBody(of: object)?.size ?? object.bodyLength
+                let bytes = head?.storedType.pointer?.size ?? own
                 let tag = String(decoding: etag, as: UTF8.self)
                 let details = JSONValue(fields: ["timestamp": time, "bytes": bytes, "etag": tag])
                 if let version = head?.currentVersion.map({ String(decoding: $0.text, as: UTF8.self) }) {
@@ -107,31 +128,35 @@ struct ObjectCommand: ParsableCommand {
             }
         }
 
-        private func show(
-            _ path: StorePath, _ partition: Int, _ hash: PathHash, _ primaries: [Holding], _ handoffs: [Holding],
-            _ fragments: [Holding], _ shared: [Holding]
-        ) {
-            if json {
+        /// Where a key or a version is stored.
+        private struct Record {
+            let hash: PathHash
+            let partition: Int
+            let primaries, handoffs, fragments, shared: [Holding]
+            /// The version that it points to, which has the data.
+            let currentVersion: VersionID?
+
+            var json: JSONValue {
                 func list(_ holdings: [Holding]) -> [JSONValue] {
                     holdings.map { ["device": $0.device.json, "holds": $0.holds] }
                 }
-                let value = JSONValue(omittingNil: [
-                    "name": "\(path)", "hash": hash.hex, "partition": partition, "primaries": list(primaries),
-                    "handoffs": list(handoffs), "fragments": fragments.isEmpty ? nil : list(fragments),
-                    "shared": shared.isEmpty ? nil : list(shared),
+                return JSONValue(omittingNil: [
+                    "hash": hash.hex, "partition": partition, "primaries": list(primaries), "handoffs": list(handoffs),
+                    "fragments": fragments.isEmpty ? nil : list(fragments), "shared": shared.isEmpty ? nil : list(shared),
                 ])
-                return print(value.text)
             }
-            print("partition \(partition), hash \(hash.hex)")
-            var table = TextTable(rows: [])
-            for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments), ("shared", shared)] {
-                for holding in holdings {
-                    let device = holding.device
-                    let place = "r\(device.region)z\(device.zone)-\(device.ip):\(device.port)/\(device.device)"
-                    table.add("\(kind) \(place)", holding.text)
+
+            var text: String {
+                var table = TextTable(rows: [])
+                for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments), ("shared", shared)] {
+                    for holding in holdings {
+                        let device = holding.device
+                        let place = "r\(device.region)z\(device.zone)-\(device.ip):\(device.port)/\(device.device)"
+                        table.add("\(kind) \(place)", holding.text)
+                    }
                 }
+                return "partition \(partition), hash \(hash.hex)\n\(table)"
             }
-            print(table)
         }
     }
 }

@@ -31,6 +31,7 @@ final class ServiceObjects: BulkStore {
 
     static func fault(_ error: any Error) -> Fault {
         let failure = OperationError(wrapping: error).asFailure
+        if failure.reason == .full { return Fault(507, "The store is full.") }
         return Fault(503, "The store can't be reached.", detail: "\(failure.reason) \(failure.detail)")
     }
 

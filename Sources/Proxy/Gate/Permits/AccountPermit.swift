@@ -121,7 +121,9 @@ extension ProxyRequest {
             }
         }
         try checkConnected()
-        guard let turn, loop.eventLoop.now < latest else { throw OperationError(.unavailable) }
+        guard let turn, loop.eventLoop.now < latest else {
+            throw OperationError(.unavailable, "Other changes of these settings have not ended. Please try again.")
+        }
         return turn
     }
 

@@ -47,7 +47,7 @@ struct ContainerCreation {
         // It is never deleted, and the first storage policy is never removed.
         let policy = state.isLive ? UpdateTable.anyPolicy : 0
         _ = try await ContainerCreation(request, table).create(policy: policy, metadata: [], after: state)
-        guard let facts = try await lookup.container(name, in: account) else { throw OperationError(.unavailable) }
+        guard let facts = try await lookup.container(name, in: account) else { throw OperationError.changedMeanwhile }
         return facts
     }
 

@@ -103,7 +103,7 @@ struct UploadRemains {
     {
         guard !rows.isEmpty else { return }
         guard let facts = try await request.gate.container(permit.name, in: permit.account) else {
-            throw OperationError(.unavailable)
+            throw OperationError.changedMeanwhile
         }
         try await request.forEach(rows.count, width: Self.width) { index in
             guard let target = facts.target(rows[index].name, in: loop.cluster) else {

@@ -117,7 +117,7 @@ package final class ObjectCopy {
         guard lock != nil else { return try await copyBytes(into: writer, key, checksum) }
         writer.upload.cancel()
         self.writer = nil
-        guard !isAnnounced else { throw OperationError(.unavailable) }
+        guard !isAnnounced else { throw OperationError.changedMeanwhile }
         return try await copyBytes(into: makeWriter(plan, checksum), key, checksum)
     }
 
@@ -298,7 +298,7 @@ extension OpenObject {
         if reply.body == nil {
             do { try await stored.copy(into: writer.upload, whileConnected: request) } catch {
                 // The writer reports a failure of its own.
-                if writer.upload.failure == nil { throw error.failure == nil ? error : OperationError(.unavailable) }
+                if writer.upload.failure == nil { throw error.failure == nil ? error : error.asOutage }
             }
         }
         return try await writer.finish(with: reply.body)

@@ -119,7 +119,7 @@ extension OpenObject {
             return request.finishResponse(status)
         }
         if request.throttle?.admitsDownload(of: request, isStreamed: true) == false { throw RateLimits.refusal }
-        guard exchange.reserveStream(BodySender.length(of: pieces)) else { throw OperationError(.unavailable) }
+        guard exchange.reserveStream(BodySender.length(of: pieces)) else { throw OperationError.noMemory }
         let sender = BodySender(pieces, inline: inlineBody, exchange: exchange) { [self] range, onChunk, onEnd in
             let paced = request.throttle?.pace(
                 { self.stream(range, onChunk: $0, onEnd: $1) }, onChunk: onChunk, onEnd: onEnd)

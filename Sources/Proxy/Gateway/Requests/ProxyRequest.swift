@@ -103,7 +103,7 @@ package final class ProxyRequest: HTTPRequestHandler {
         if let body = response.body, head.method == .get, response.status.rawValue < 500,
             !exchange.reserveResponse(body.readableBytes)
         {
-            response = call.response(to: self, for: OperationError(.unavailable))
+            response = call.response(to: self, for: OperationError.noMemory)
         }
         hasResponded = true
         let status = response.status.rawValue
@@ -226,7 +226,7 @@ extension ProxyRequest {
         while let chunk = try await nextChunk(isPaced: false) {
             let length = body.readableBytes + chunk.readableBytes
             guard length <= limit else { throw tooLong() }
-            guard exchange.reserveBody(length, maximum: limit) else { throw OperationError(.unavailable) }
+            guard exchange.reserveBody(length, maximum: limit) else { throw OperationError.noMemory }
             body.writeImmutableBuffer(chunk)
         }
         try await gate.confirmUnchanged()
@@ -309,11 +309,11 @@ extension ProxyRequest {
         record(status: 500)
     }
 
-    /// What a client is told of an error that belongs to no API. A failure of storage is logged, and becomes 503.
+    /// What a client is told of an error that belongs to no API. A failure of storage is logged, and explained.
     package func operationError(_ error: any Error) -> OperationError {
         let error = OperationError(wrapping: error)
         if error.kind == .unavailable, let failure = error.failure, encryptionProblem(error) == nil { log(failure) }
-        return error.caused(by: nil)
+        return error.forClient
     }
 
     /// The problem with a key that an error stands for, if any.

@@ -47,7 +47,8 @@ package final class SpooledBody {
         let metadata = ObjectMetadata(
             contentType: Array("application/octet-stream".utf8), deleteAt: request.gateway.now() + Self.lifetime)
         do { try await request.loop.records.put(ByteBuffer(bytes: encrypted), at: target, metadata) } catch {
-            throw request.operationError(StorageFailure(.io, "cannot spool a body: \(error.asFailure)"))
+            let reason: StorageFailure.Reason = error.failure?.reason == .full ? .full : .unreachable
+            throw request.operationError(StorageFailure(reason, "cannot spool a body: \(error.asFailure)"))
         }
     }
 

@@ -134,12 +134,14 @@ final class AdminCall: APICall {
         if let error = error as? S3Error { return IAMError(error.code.rawValue, UInt16(error.status), error.message) }
         if case UserStore.Failure.content(.inUse(let message)) = error { return .badArgument(message) }
         if let known = IAMError(translating: error) { return known }
-        let kind = request.operationError(error).kind
+        let failure = request.operationError(error)
+        let kind = failure.kind
         if kind == .tooLarge {
             return IAMError("EntityTooLarge", 400, "A body has at most \(Self.maxBodyLength) bytes.")
         }
         if kind == .invalid { return .badArgument("The query has too many parameters.") }
-        return IAMError("ServiceUnavailable", 503, "The node cannot do this now. Try again.")
+        let message = failure.text.map { String(decoding: $0, as: UTF8.self) }
+        return IAMError("ServiceUnavailable", 503, message ?? "The node cannot do this now. Try again.")
     }
 
     // MARK: Logs and metrics

@@ -107,7 +107,9 @@ final class IAMCall: APICall {
 
     /// A body that is too long, or that the server has no room for, is refused before the service is known.
     private func s3Response(to request: ProxyRequest, for error: OperationError) -> ProxyResponse {
-        let error = S3Error(error.kind == .tooLarge ? .entityTooLarge : .serviceUnavailable)
+        let error = S3Error(
+            error.kind == .tooLarge ? .entityTooLarge : .serviceUnavailable,
+            error.text.map { String(decoding: $0, as: UTF8.self) })
         var response = request.response(
             HTTPStatus(rawValue: UInt16(error.status)), contentType: "application/xml",
             body: error.document(resource: request.path, requestID: request.transactionID))

@@ -33,6 +33,7 @@ package final class UploadStream {
 
     package var onPause: ((Bool) -> Void)?
     package var onFailure: ((StorageFailure) -> Void)?
+    private var busyReplicas = 0
     /// All bytes are sent and hashed; given the MD5.
     package var onWhole: (([UInt8]) -> Void)?
     package var onCommitReply: ((StorageReply, Int) -> Void)?
@@ -311,11 +312,14 @@ package final class UploadStream {
         guard !replicas[index].failed, !handOff(index) else { return }
         replicas[index].failed = true
         fanOut?.end(index: index)
+        if failure.reason == .busy { busyReplicas += 1 }
         if replicas[index].commits > 0 {
             replicas[index].commits = 0
             if replicas[index].isCommitAwaited { onCommitReply?(.failed(failure), index) }
         } else if replicas.count(where: { !$0.failed }) < destination.quorum, !isCommitting {
-            onFailure?(failure)
+            // Clients do not retry when they hear that the store is full.
+            let mayFit = replicas.count(where: { !$0.failed }) + busyReplicas >= destination.quorum
+            onFailure?(failure.reason == .full && mayFit ? .fullAndSlow : failure)
         } else {
             updatePause()
         }
@@ -407,6 +411,8 @@ package final class UploadStream {
 }
 
 extension StorageFailure {
+    static let fullAndSlow = StorageFailure(.busy, "one replica is full, and another was slow")
+
     fileprivate init(unexpected reply: StorageReply) {
         if case .failed(let failure) = reply { self = failure } else { self.init(.malformed, "unexpected reply") }
     }

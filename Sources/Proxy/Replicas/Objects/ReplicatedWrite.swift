@@ -202,7 +202,7 @@ package final class ReplicatedWrite {
         if let fence = fences.values.max() { return .closed(fence: fence) }
         let hasRoom = (shape.replicas - fullReplicas) * 2 > shape.replicas
         guard lastFailure.reason == .full, hasRoom, wasOneBusy || shape.omitsLiveReplica else { return lastFailure }
-        return StorageFailure(.busy, "one replica is full, and another was slow")
+        return .fullAndSlow
     }
 
     /// Has another device keep what is a primary's: the primary's own handoff or, where handoffs count, the next one that was not asked yet.

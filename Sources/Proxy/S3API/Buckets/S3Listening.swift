@@ -68,7 +68,7 @@ enum S3Listening {
     {
         defer { listener.close() }
         let exchange = request.exchange
-        guard exchange.reserveStream(Int64(4 * EventListener.maxBatchBytes)) else { throw OperationError(.unavailable) }
+        guard exchange.reserveStream(Int64(4 * EventListener.maxBatchBytes)) else { throw OperationError.noMemory }
         try await listener.open()
         var headers = request.headers()
         headers.append("Content-Type", "text/event-stream")

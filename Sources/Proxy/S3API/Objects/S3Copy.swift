@@ -104,8 +104,9 @@ enum S3Copy {
             if case .complete = try await retention.run(version, source: source.retentionSource) { return result }
         } catch {
             request.log(error.asFailure)
+            throw error.asOutage
         }
-        throw OperationError(.unavailable)
+        throw OperationError(.unavailable, "The version is locked, but its segments could not be copied.")
     }
 
     // MARK: Parts

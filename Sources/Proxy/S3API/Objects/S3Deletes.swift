@@ -93,7 +93,9 @@ enum S3Deletes {
 
     private static func delete(_ item: Item, _ request: ProxyRequest, _ pending: PendingPermit) async -> Outcome {
         // A thousand deletions take long enough for the last object to be locked meanwhile.
-        do { try await request.gate.confirmUnchanged() } catch { return .failure(S3Error(.serviceUnavailable)) }
+        do { try await request.gate.confirmUnchanged() } catch {
+            return .failure(request.s3.error(for: OperationError(wrapping: error).asOutage, of: request))
+        }
         do {
             try request.checkConnected()
             guard item.key.count <= request.constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }

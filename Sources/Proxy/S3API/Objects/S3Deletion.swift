@@ -30,7 +30,7 @@ struct S3Deletion {
             // Whatever the replicas report, a deletion that has failed gets 503.
             guard let failure = error.deletionFailure else { throw error }
             request.log(failure)
-            throw S3Error(.serviceUnavailable)
+            throw error.asOutage
         }
     }
 

@@ -147,7 +147,7 @@ final class S3Call: APICall {
         let error = request.operationError(error)
         let message = error.text.map { String(decoding: $0, as: UTF8.self) }
         switch error.kind {
-        case .unauthenticated, .forbidden: return S3Error(.accessDenied)
+        case .unauthenticated: return S3Error(.accessDenied)
         case .notFound:
             if let sourceVersion, sourceVersion.version == .version(.absent) {
                 return S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", sourceVersion.name.text)])
@@ -164,8 +164,11 @@ final class S3Call: APICall {
         case .invalidRange: return S3Error(.invalidRange)
         case .checksumMismatch: return S3Error(.badDigest)
         case .rateLimited: return S3Error(.slowDown)
-        case .accountBlocked: return S3Error(.accessDenied, message)
-        case .notImplemented, .unavailable: return S3Error(.serviceUnavailable)
+        case .forbidden, .accountBlocked: return S3Error(.accessDenied, message)
+        case .notImplemented, .unavailable: return S3Error(.serviceUnavailable, message)
+        case .full:
+            let dialect = request.bucket?.dialect ?? request.standardDialect
+            return S3Error(dialect.isMinIO ? .minIOStorageFull : .insufficientCapacity, message)
         case .invalid, .notAcceptable, .superseded: return S3Error(.invalidArgument, message)
         }
     }

@@ -96,7 +96,7 @@ final class BulkDeletion {
         } catch {
             guard let failure = error.deletionFailure else { throw error }
             request.log(failure)
-            throw OperationError(.unavailable)
+            throw error.asOutage
         }
         if case .missing = deletion { throw OperationError(.notFound) }
     }

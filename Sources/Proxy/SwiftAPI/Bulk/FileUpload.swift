@@ -24,6 +24,6 @@ enum FileUpload {
     static func error(for error: any Error, of request: ProxyRequest) -> OperationError {
         guard let error = error as? OperationError, error.problem != nil else { return request.operationError(error) }
         request.log(error.asFailure)
-        return OperationError(.unavailable)
+        return error.asOutage
     }
 }

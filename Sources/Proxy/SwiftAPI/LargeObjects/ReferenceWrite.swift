@@ -29,7 +29,7 @@ enum ReferenceWrite {
             // Container sync may bring a symlink's target later. The sweeper copies it then.
             guard signedTime == nil else { return stored.timestamp }
             request.log(error.asFailure)
-            throw OperationError(.unavailable)
+            throw error.asOutage
         }
         return stored.timestamp
     }

@@ -66,7 +66,7 @@ enum SwiftPublic {
             // A wrong name in one of the store's accounts is wrong whether or not the cloud responds.
             let account = Array(user.prefix { $0 != UInt8(ascii: ":") })
             guard gateway.users.users(now: gateway.now(), { $0.hasPrincipals(account) }) else {
-                throw OperationError(.unavailable)
+                throw OperationError.noIdentityService
             }
         case .unknown: break
         }
