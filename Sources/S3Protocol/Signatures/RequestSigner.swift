@@ -42,9 +42,10 @@ package struct RequestSigner: Sendable {
         return headers + [(Array("Authorization".utf8), authorization)]
     }
 
-    /// The query of a presigned URL, with which anyone can GET the percent-encoded `path` for `lifetime` seconds.
+    /// The query of a presigned URL, with which anyone can request the percent-encoded `path` for `lifetime` seconds.
     package func presignedQuery(
-        host: String, path: String, parameters: [S3Parameter] = [], sessionToken: String?, lifetime: Int, now: Int64
+        method: String = "GET", host: String, path: String, parameters: [S3Parameter] = [], sessionToken: String?,
+        lifetime: Int, now: Int64
     ) -> String {
         let time = SigningTime(seconds: now)
         var fields: [S3Parameter] = [
@@ -55,7 +56,7 @@ package struct RequestSigner: Sendable {
         if let sessionToken { fields.append(("X-Amz-Security-Token", Array(sessionToken.utf8))) }
         let query = S3Escaping.query(fields + [("X-Amz-SignedHeaders", Array("host".utf8))] + parameters)
         let (_, signature) = self.signature(
-            "GET", Array("\(path)?\(query)".utf8), [(Array("host".utf8), Array(host.utf8))],
+            method, Array("\(path)?\(query)".utf8), [(Array("host".utf8), Array(host.utf8))],
             payload: Self.unsignedPayload, at: time)
         return query + "&X-Amz-Signature=" + String(decoding: signature, as: UTF8.self)
     }

@@ -29,6 +29,14 @@ class AnyEndpoint:
     def keys(self, *arguments):
         return [row["key"] for row in self.json("ls", *arguments)]
 
+    def test_a_link_uploads_one_key_and_reads_nothing(self):
+        url = self.json("share", f"{self.url}/in box", "--upload")["url"]
+        link = urllib.parse.urlsplit(url)
+        self.assertEqual(call(link.port, "PUT", f"{link.path}?{link.query}", b"sent").status, 200)
+        self.assertEqual(call(link.port, "PUT", f"{link.path}2?{link.query}", b"sent").status, 403)
+        self.assertEqual(fetch(url).status, 403)
+        self.assertEqual(self.objects(), {"in box": b"sent"})
+
     def checkpoint(self):
         """Returns a time after every write so far, and before any later one."""
         latest = max(row["modified"] for row in self.json("ls", "-r", "--versions", self.url))

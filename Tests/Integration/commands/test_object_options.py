@@ -126,6 +126,7 @@ class OptionTests(CommandTestCase):
             "bucket set b --retention none": "needs --lock on",
             "bucket set b --lifecycle missing": "no such file",
             "share s3://b/a --expires 8d": "to 7d",
+            "share s3://b/folder/ --upload": "the name of an object",
             "bucket delete b/key": "without a key",
             "bucket set b": "Give --versioning",
             "bucket set b --quota much": "a size such as",

@@ -86,15 +86,17 @@ package struct S3Endpoint: Sendable {
         return (location.bucket + "." + url.authority, "/" + location.key.encodedPath)
     }
 
-    /// A presigned URL with which anyone can download the object for `lifetime` seconds.
-    package func link(to object: ObjectEntry, lifetime: Int) -> (url: String, expires: ObjectTime) {
+    /// A presigned URL with which anyone can download an object, or upload it, for `lifetime` seconds.
+    package func link(to location: S3Location, versionID: String? = nil, isUpload: Bool = false, lifetime: Int)
+        -> (url: String, expires: ObjectTime)
+    {
         let now = ObjectTime.now
-        let (host, path) = address(of: object.location)
+        let (host, path) = address(of: location)
         let signer = RequestSigner(accessKey: Array(accessKey.utf8), secretKey: Array(secretKey.utf8), region: region)
-        let version: [S3Parameter] = object.versionID.map { [("versionId", Array($0.utf8))] } ?? []
+        let version: [S3Parameter] = versionID.map { [("versionId", Array($0.utf8))] } ?? []
         let query = signer.presignedQuery(
-            host: host, path: path, parameters: version, sessionToken: sessionToken, lifetime: lifetime,
-            now: now.seconds)
+            method: isUpload ? "PUT" : "GET", host: host, path: path, parameters: version, sessionToken: sessionToken,
+            lifetime: lifetime, now: now.seconds)
         let url = "\(scheme)\(host)\(path)?\(query)"
         return (url, ObjectTime(seconds: now.seconds + Int64(lifetime)))
     }
