@@ -120,6 +120,15 @@ extension UserFile {
         ([user] + groups(of: user)).flatMap { $0.policies + $0.attached.map(\.policy) + customPolicies(of: $0) }
     }
 
+    /// The same in the same order, each with the group that it comes from, and whether it is a managed one.
+    package func policiesWithOrigins(of user: User) -> [(policy: NamedPolicy, group: String?, isManaged: Bool)] {
+        ([user] + groups(of: user)).flatMap { holder in
+            let group = holder.kind == .group ? String(decoding: holder.shortName, as: UTF8.self) : nil
+            let managed = holder.attached.map(\.policy) + customPolicies(of: holder)
+            return holder.policies.map { ($0, group, false) } + managed.map { ($0, group, true) }
+        }
+    }
+
     /// Whether a line may be called so behind its account.
     static func isPrincipal(_ name: [UInt8]) -> Bool {
         isName(Array(name.dropFirst(PrincipalKind(of: name).prefix.count)))

@@ -1,6 +1,7 @@
 import Access
 import ClusterMap
 import JSON
+import Login
 import S3Protocol
 
 /// `ringfort user policy set`
@@ -34,10 +35,18 @@ struct RemoveUserPolicy: UserChange {
 
     func run(on node: AdminNode) throws -> AdminReport {
         let own = try AllUsers.StoreName(withPolicies: user)
+        let namesakes = try ListUserPolicies(user: user).run(on: node).policies.filter { $0.name == name }
+        if let origin = namesakes.first?.origin {
+            throw CommandError(
+                "\(name.printable) (\(origin)) is not an inline policy of the user: remove it with `aws iam` or `mc admin`"
+            )
+        }
         try AllUsers(node).edit { (file, now) throws(UserFile.Failure) in
             try file.removePolicy(Array(name.utf8), account: own.account, name: own.user, now: now)
         }
-        return AdminReport(["policy": .string(name), "removed": true], lines: ["\(name) removed"])
+        var report = AdminReport(["policy": .string(name), "removed": true], lines: ["\(name) removed"])
+        report.note = namesakes.last?.origin.map { "The user still has another policy \(name) (\($0))." }
+        return report
     }
 }
 
@@ -49,6 +58,16 @@ struct ListUserPolicies: AdminRequest {
 
     struct Policy: StoredValue {
         let name, document: String
+        /// `inline` or `attached`. A node of 1.0 sends only the user's inline policies, and leaves this out.
+        let kind: String?
+        /// Set if the user has it through a group.
+        let group: String?
+
+        /// `nil` for the user's own inline policy.
+        var origin: String? {
+            if let group { return kind == "attached" ? "attached to the group \(group)" : "of the group \(group)" }
+            return kind == "attached" ? kind : nil
+        }
     }
 
     static let route = AdminRoute("GET", "/v1/users/{user}/policies", action: "store:list_user_policies")
@@ -56,9 +75,13 @@ struct ListUserPolicies: AdminRequest {
     let user: String
 
     func run(on node: AdminNode) throws -> Response {
-        let policies = try AllUsers(node).user(AllUsers.StoreName(withPolicies: user)).policies.map {
+        let users = AllUsers(node)
+        let entry = try users.user(AllUsers.StoreName(withPolicies: user))
+        let policies = try users.file().policiesWithOrigins(of: entry).map { policy, group, isManaged in
             Policy(
-                name: String(decoding: $0.name, as: UTF8.self), document: String(decoding: $0.document, as: UTF8.self))
+                name: String(decoding: policy.name, as: UTF8.self),
+                document: String(decoding: policy.document, as: UTF8.self), kind: isManaged ? "attached" : "inline",
+                group: group)
         }
         return Response(policies: policies)
     }

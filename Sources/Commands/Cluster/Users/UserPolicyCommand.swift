@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import JSON
 import LocalNode
+import Login
 import Ring
 import S3Protocol
 
@@ -82,25 +83,27 @@ struct UserPolicyCommand: ParsableCommand {
 
         func run() throws {
             let policies = try UserPolicyCommand.policies(of: user, options)
-            guard let policy = policies.first(where: { $0.name == name }) else {
-                throw CommandError("\(UserFile.Failure.noSuchPolicy)")
-            }
+                .filter { $0.name == name }
+            guard let policy = policies.first else { throw CommandError("\(UserFile.Failure.noSuchPolicy)") }
             print(policy.document)
+            for other in policies where other.document != policy.document {
+                Terminal.say("The user has another policy of this name (\(other.origin ?? "inline")).".printable)
+            }
         }
     }
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List the policies of a user.",
+            abstract: "List the policies of a user: inline, attached, and those of their groups.",
             discussion: "Example: ringfort user policy list --data ./data photos:ann --json")
         @OptionGroup var options: AdminOptions
         @Argument(help: "ACCOUNT:USER") var user: UserCommand.Name
 
         func run() throws {
-            let names = try UserPolicyCommand.policies(of: user, options).map(\.name)
-            if options.json { return print(JSONValue.array(names.map { .string($0) }).text) }
-            for name in names { print(name) }
+            let policies = try UserPolicyCommand.policies(of: user, options)
+            if options.json { return print(JSONValue.array(policies.map { .string($0.name) }).text) }
+            for policy in policies { print((policy.name + (policy.origin.map { " (\($0))" } ?? "")).printable) }
         }
     }
 
