@@ -217,5 +217,6 @@ extension TableSource {
             cluster: { [nodes = surroundings.nodes] in rings.now.cluster(nodes) }, limits: surroundings.limits,
             listeners: surroundings.listeners)
         foreignSources = surroundings.foreignSources
+        audit = surroundings.audit
     }
 }

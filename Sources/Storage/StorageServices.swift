@@ -93,6 +93,8 @@ package final class StorageServices: Sendable {
         /// Takes the events of what workers create and delete.
         package var listeners: EventHub?
         package var foreignSources: (any ForeignSources)?
+        /// Takes the records of what workers destroy.
+        package var audit: (any AuditSink)?
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,
@@ -100,10 +102,11 @@ package final class StorageServices: Sendable {
             workers: WorkerPool, clock: WallClock, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
-            listeners: EventHub? = nil, foreignSources: (any ForeignSources)? = nil,
+            listeners: EventHub? = nil, foreignSources: (any ForeignSources)? = nil, audit: (any AuditSink)? = nil,
             mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
         ) {
             self.listeners = listeners
+            self.audit = audit
             self.foreignSources = foreignSources
             self.isSuspended = isSuspended
             self.mayShard = mayShard

@@ -193,7 +193,7 @@ package final class Member: Sendable {
                 objectKeys: objectKeys,
                 member: context, before: last,
                 indexDirectory: indexDirectory, paths: places.devicePaths, logger: process.logger,
-                listeners: listeners, sources: sources)
+                listeners: listeners, sources: sources, audit: auditJournal)
         } stop: { $0.close() }
         storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)

@@ -106,6 +106,7 @@ package final class ProxyAssembly: Sendable {
                     loop.objectKeys = objectKeys
                     loop.knownKeys = knownKeys
                     loop.listeners = listeners
+                    loop.audit = frontend.audit
                     loop.foreignSources = sources
                     loop.policySubjects = api.policySubjects
                     loop.digestLanes = digestLanes

@@ -39,7 +39,7 @@ package final class StorageAssembly: Sendable {
         nodes: any NodeDirectory, process: ServerProcess, replication: ReplicationTimes, tieBreak: UInt64,
         objectKeys: ObjectKeys? = nil, member: MemberContext? = nil, isFounding: Bool = false,
         before: ClusterRings? = nil, indexDirectory: String?, paths: [String] = [], logger: Logger,
-        listeners: EventHub? = nil, sources: (any ForeignSources)? = nil
+        listeners: EventHub? = nil, sources: (any ForeignSources)? = nil, audit: (any AuditSink)? = nil
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         let reclaimAfter = Duration.nanoseconds(replication.reclaimAfter.nanoseconds)
@@ -65,7 +65,7 @@ package final class StorageAssembly: Sendable {
                 nodes: nodes, group: process.group, background: process.background, repairs: process.repairs,
                 processor: process.processor, workers: workers, clock: clock.forStore,
                 tieBreak: tieBreak, objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
-                listeners: listeners, foreignSources: sources)
+                listeners: listeners, foreignSources: sources, audit: audit)
         ) { request, call in
             if case .nodeCall(let message) = request, let reply = leases.reply(to: message, now: call.eventLoop.now) {
                 return call.reply(reply)

@@ -28,6 +28,8 @@ package final class ProxyLoop: ReplicaLoop {
     var foreignCache = ForeignCache()
     /// Takes events for the clients that listen; `nil` in a process that has none.
     package var listeners: EventHub?
+    /// Takes the records of what is destroyed; `nil` in a process without an audit log.
+    package var audit: (any AuditSink)?
     let courier = EventCourier()
     let backlog = BacklogWriter()
     /// A write starts its copies to other buckets itself, but a copy needs features that are built on writes.

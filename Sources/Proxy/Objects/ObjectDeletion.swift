@@ -13,6 +13,8 @@ package struct ObjectDeletion {
         self.plan = plan.forDeletion
     }
 
+    private var audit: DestructionAudit { DestructionAudit(loop, plan) }
+
     /// - Parameters:
     ///   - deleteAt: the expiry that an object must have, if there is one.
     ///   - expected: where versions are archived, the last change of the only object that may be deleted.
@@ -21,6 +23,7 @@ package struct ObjectDeletion {
     {
         let keepsVersions = plan.versioning == .kept
         if keepsVersions, deleteAt == nil { return try await runReserved() }
+        if audit.coversKey { try await audit.waitForBudget() }
         let found = try await findAdmitted()
         let record = found.record
         if let record {
@@ -74,11 +77,12 @@ package struct ObjectDeletion {
     /// - Parameter time: of the tombstone, so that what is newer stays. Without it, above everything that is there.
     func writeTombstone(over record: ObjectRecord?, at time: Timestamp? = nil) async throws(OperationError) -> Deletion
     {
-        var stored = try await loop.records.delete(plan.key, at: time)
-        if stored == nil, record != nil, time != nil {
+        let stored = try await audit.destroying(record) { () async throws(OperationError) -> Timestamp? in
+            let stored = try await loop.records.delete(plan.key, at: time)
+            guard stored == nil, record != nil, time != nil else { return stored }
             // What is newer may be only metadata of the same object. So it is deleted again, above everything.
             try await ObjectEvents(loop, plan).announceDeletion(of: record)
-            stored = try await loop.records.delete(plan.key)
+            return try await loop.records.delete(plan.key)
         }
         guard let stored, record != nil else { return .missing() }
         return .removed(stored)
@@ -96,6 +100,7 @@ extension ObjectDeletion {
         let keepsVersions = plan.versioning == .kept
         let writesMarker = keepsVersions || plan.isSuspended
         var preserved: Timestamp?
+        if audit.coversKey { try await audit.waitForBudget() }
         for _ in 0..<loop.limits.maximumWriteRounds {
             let key = try await loop.records.reserve(plan.key, needsMajority: check != nil)
             defer { key.release() }
@@ -114,10 +119,14 @@ extension ObjectDeletion {
                 if let deletion = try await replaceWithMarker(key) { return deletion }
             } else {
                 try await ObjectEvents(loop, plan).announceDeletion(of: key.record, at: key.timestamp)
-                if let time = try await key.delete() { return .removed(time) }
+                if let time = try await delete(key) { return .removed(time) }
             }
         }
         throw .contended
+    }
+
+    private func delete(_ key: ReservedObject) async throws(OperationError) -> Timestamp? {
+        try await audit.destroying(key.record) { () async throws(OperationError) in try await key.delete() }
     }
 
     /// Returns `nil` if the reservation has lapsed and another write has come first. The marker is then deleted again.
@@ -128,7 +137,7 @@ extension ObjectDeletion {
             ? try await versions.newMarkerID(at: key.timestamp, over: key.record?.head.currentVersion ?? key.nullID)
             : VersionID(nullAt: key.timestamp)
         try await versions.writeMarker(id, replacing: key.reply?.dataTimestamp ?? .never)
-        guard try await key.delete() != nil else {
+        guard try await delete(key) != nil else {
             guard try await loop.records.delete(plan.key.version(id)) != nil else { throw .contended }
             return nil
         }

@@ -31,6 +31,8 @@ package struct WritePlan {
     package private(set) var events: EventSource?
     /// Who makes the change; `nil` if listeners are not notified.
     private(set) var agent: EventAgent?
+    /// Whom the audit log names for a version that is destroyed; `nil` for the store itself.
+    private(set) var actor: (any AuditedActor)?
     /// The event of a new object.
     package private(set) var creation = NotificationRules.Event.put
     /// Set if another site's replication writes it.
@@ -55,7 +57,7 @@ package struct WritePlan {
     init(
         _ key: consuming ObjectTarget, admittedBy bucket: ContainerFacts, isS3: Bool, encryption: Encryption?,
         quotaCheck: QuotaCheck?, events: EventSource?, notifiesListeners: Bool, replicaOrigin: [UInt8]?,
-        replica: IncomingReplica?
+        replica: IncomingReplica?, actor: (any AuditedActor)? = nil
     ) {
         self.init(key.admitted(by: bucket), in: bucket)
         self.bucket = bucket
@@ -66,6 +68,7 @@ package struct WritePlan {
         agent = notifiesListeners ? .client : nil
         self.replicaOrigin = replicaOrigin
         self.replica = replica
+        self.actor = actor
         if events != nil { updateGuards() }
     }
 
@@ -139,6 +142,8 @@ extension WritePlan {
         let keepsKey = isSameBucket && !isPart && lock?.keyID != nil
         return encrypting(with: .ofCopy(from: lock?.method, keepsKey: keepsKey, default: encryption))
     }
+
+    func audited(as actor: any AuditedActor) -> WritePlan { changed { $0.actor = actor } }
 
     func limited(by quotaCheck: QuotaCheck) -> WritePlan { changed { $0.quotaCheck = quotaCheck } }
 

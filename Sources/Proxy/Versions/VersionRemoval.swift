@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 package import StorageWire
 
@@ -51,6 +52,9 @@ package final class VersionRemoval {
     private var keyReservations = 0
     /// Whether it has passed the checks and has been announced, so that a refusal would no longer be true.
     private var isAnnounced = false
+    /// The version that has passed the checks, and whether that took a bypass of governance.
+    private var admitted: (id: VersionID, wasLocked: Bool)?
+    private var isDestroyed = false
     private var hasRenewed = false
     private var isFull = false
     /// Whether it has taken the version off the top of the key's stack.
@@ -74,6 +78,26 @@ package final class VersionRemoval {
 
     /// Fails with `conditionFailed`, with `locked`, or with a failure of storage.
     package func run() async throws(OperationError) -> Deletion {
+        if case .client = reason { try await DestructionAudit(loop, plan).waitForBudget() }
+        do {
+            let deletion = try await repeatAttempts()
+            // An attempt that seemed to fail may have destroyed what the last one has missed.
+            await audit(.success)
+            return deletion
+        } catch {
+            await audit(isDestroyed ? .success : .unknown)
+            throw error
+        }
+    }
+
+    private func audit(_ result: AuditRecord.Outcome) async {
+        if case .abandoned = reason { return }
+        guard let admitted else { return }
+        let notes = (wasMarker ? ["delete marker"] : []) + (admitted.wasLocked ? ["governance bypassed"] : [])
+        await DestructionAudit(loop, plan).record(admitted.id, result: result, notes: notes)
+    }
+
+    private func repeatAttempts() async throws(OperationError) -> Deletion {
         // Each attempt reserves the key, and `reserveKey` limits how often.
         while true {
             defer { release() }
@@ -115,6 +139,7 @@ package final class VersionRemoval {
         // A write that is about to replace it may have copied it to the versions already.
         guard try await loop.records.delete(plan.key.version(id)) != nil else { throw .contended }
         if promotes { try await VersionStack(loop, plan).pop(id, from: key) } else { try await key.deleteOrFail() }
+        isDestroyed = true
         try await ObjectEvents(loop, plan).queueForRemotes(deleted: id)
         return .removed(key.timestamp)
     }
@@ -176,6 +201,7 @@ package final class VersionRemoval {
     private func destroy(_ id: VersionID, _ version: ReservedObject) async throws(OperationError) -> Deletion? {
         guard !needsRenewal() else { return nil }
         try await version.deleteOrFail()
+        isDestroyed = true
         release()
         try await ObjectEvents(loop, plan).queueForRemotes(deleted: id)
         return version.record == nil ? .missing() : .removed(version.timestamp)
@@ -203,6 +229,7 @@ package final class VersionRemoval {
             try await ObjectEvents(loop, plan).announceDeletion(of: record, version: id, at: time)
             isAnnounced = true
         }
+        admitted = (id ?? record.head.nullID(record.reply), isBypassing && record.head.isLocked(by: loop.timestamps))
         return true
     }
 

@@ -72,6 +72,7 @@ final class ContainerWalk: @unchecked Sendable {
             eventLoop: eventLoop, cluster: source.cluster(), timestamps: timestamps, workers: workers,
             limits: source.limits)
         loop.listeners = source.listeners
+        loop.audit = source.audit
         loop.foreignSources = source.foreignSources
     }
 

@@ -1,3 +1,4 @@
+package import Access
 package import NIOCore
 package import Ring
 package import StorageWire
@@ -23,6 +24,7 @@ package struct TableSource: Sendable {
     /// Without one, each pass visits all.
     package var feed: Feed?
     package var foreignSources: (any ForeignSources)?
+    package var audit: (any AuditSink)?
     let devices: @Sendable () -> [UInt16]
     let page: Page
     let cluster: @Sendable () -> Cluster

@@ -97,7 +97,10 @@ package final class ObjectWrite {
         } else {
             if plan.key.isKey, loop.eventLoop.now - began > Self.quickBody { try await confirmUnversioned() }
             let head = ObjectHead(plan.key, etag: body.etag, size: body.size, metadata: final)
-            let written = try await loop.records.commit(upload, head, if: condition, at: time, for: client)
+            let written =
+                plan.hasVersions
+                ? try await commitOverNullVersion(head, if: condition, at: time, for: client)
+                : try await loop.records.commit(upload, head, if: condition, at: time, for: client)
             stored = StoredObject(timestamp: written, etag: body.etag, size: body.size, version: nil)
         }
         preparation?.ticket = nil
@@ -108,6 +111,21 @@ package final class ObjectWrite {
         let subject = EventSource.Subject(metadata, version: stored.version, md5: stored.etag, size: stored.size)
         try await events.announce(plan.creation, about: subject, at: stored.timestamp)
         return stored
+    }
+
+    /// While versioning is suspended, the object that is replaced is a version.
+    private func commitOverNullVersion(
+        _ head: ObjectHead, if condition: Precondition?, at time: CommitTime, for client: (any ConnectedClient)?
+    ) async throws(OperationError) -> Timestamp {
+        let audit = DestructionAudit(loop, plan)
+        let old = audit.coversKey ? try await loop.records.find(plan.key) : nil
+        if old != nil { try await audit.waitForBudget() }
+        var written = Timestamp.never
+        _ = try await audit.destroying(old) { () async throws(OperationError) -> Timestamp? in
+            written = try await loop.records.commit(upload, head, if: condition, at: time, for: client)
+            return written
+        }
+        return written
     }
 
     private func commitVersion(

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import StorageWire
 import Timetables
@@ -65,8 +66,17 @@ extension BucketSnapshots {
     private func amend(_ id: String, _ change: (inout SnapshotSchedule, inout SnapshotCatalog) -> Void)
         async throws(OperationError)
     {
+        var pruned: Set<String> = []
         try await amendSchedules { all, catalog, _ in
+            let before = catalog.visible.map(\.name)
             if let index = all.firstIndex(where: { $0.id == id }) { change(&all[index], &catalog) }
+            pruned = pruned.union(before).subtracting(catalog.visible.map(\.name))
+        }
+        for name in pruned.sorted() {
+            var record = AuditRecord(byStore: "DeleteSnapshot")
+            record.name(table.container, in: table.account)
+            record.targets = [AuditTarget(type: "snapshot", id: name), AuditTarget(type: "schedule", id: id)]
+            await loop.write(record)
         }
     }
 

@@ -81,7 +81,9 @@ extension ObjectPermit {
         if plan.events != nil, found.lastChange < time {
             try await ObjectEvents(loop, plan).announceDeletion(of: found.record, at: time)
         }
-        return try await loop.records.delete(target, at: time)
+        return try await DestructionAudit(loop, plan).destroying(found.record) { () async throws(OperationError) in
+            try await loop.records.delete(target, at: time)
+        }
     }
 
     // MARK: Other sites

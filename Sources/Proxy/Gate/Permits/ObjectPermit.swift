@@ -41,7 +41,8 @@ package final class ObjectPermit {
             encryption: keepsEncryption ? loop.requiredEncryption(in: access.account) : bucket.encryption,
             quotaCheck: bucket.quotas != nil && !request.isRead ? request.sharedQuotaCheck() : nil,
             events: isRecovery ? nil : bucket.events(by: request.eventOrigin, isWatched: isWatched),
-            notifiesListeners: !isRecovery, replicaOrigin: call.replicaOrigin, replica: call.replica)
+            notifiesListeners: !isRecovery, replicaOrigin: call.replicaOrigin, replica: call.replica,
+            actor: bucket.hasVersions ? request : nil)
     }
 
     /// What storage operations run on. The APIs do not get it, so they reach only what they have a permit for.

@@ -100,7 +100,7 @@ package struct RequestAudit {
         return request.head.method == .post && !request.call.changesConfiguration(request)
     }
 
-    private func makeRecord(status: UInt16) -> AuditRecord {
+    fileprivate func makeRecord(status: UInt16) -> AuditRecord {
         func text(_ bytes: some Collection<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
         let (call, requester) = (request.call, request.requester)
         let metrics = call.metrics(of: request, status: status)
@@ -150,10 +150,14 @@ package struct RequestAudit {
     }
 }
 
-extension AuditRecord {
-    /// Sets the resource, and the project that owns its account.
-    package mutating func name(_ resource: [UInt8], in account: [UInt8]?) {
-        self.resource = String(decoding: resource, as: UTF8.self)
-        project = account.map(Self.project(of:))
+extension ProxyRequest: AuditedActor {
+    func waitForAuditBudget() async throws(OperationError) {
+        do { try await audit.waitForBudget(isAboutObject: true) } catch { throw OperationError(wrapping: error) }
+    }
+
+    func describeForAudit() -> AuditRecord {
+        var record = audit.makeRecord(status: 200)
+        record.status = nil
+        return record
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import NIOCore
 import Ring
@@ -30,6 +31,8 @@ final class LifecycleRun {
     /// As the last confirmation has read it.
     private var confirmedHead: TableHead
     private let control: WorkerControl
+    /// The name of whoever has put the rules, if that is known.
+    private lazy var author = RuleAuthors(.lifecycle, of: facts.head).byID[[]]?.name
     private var needsRetry = false
     /// Set when the bucket's settings have changed.
     private var isCancelled = false
@@ -57,7 +60,9 @@ final class LifecycleRun {
     /// If it is not, the worker's next pass starts again.
     var isComplete: Bool { !needsRetry && !isCancelled }
 
-    func plan(for key: [UInt8]) -> WritePlan? { facts.ownPlan(for: key, in: loop.cluster, isLifecycle: true) }
+    func plan(for key: [UInt8]) -> WritePlan? {
+        facts.ownPlan(for: key, in: loop.cluster, isLifecycle: true)?.audited(as: self)
+    }
 
     func countChange() { _ = control.step(1) }
 
@@ -206,5 +211,16 @@ final class LifecycleRun {
         else { return }
         countChange()
         if transition.version != nil { try await ObjectMove.updatePointer(loop, plan.key) }
+    }
+}
+
+extension LifecycleRun: AuditedActor {
+    /// The rules destroy no more than clients have written, and have the worker's pace.
+    func waitForAuditBudget() {}
+
+    func describeForAudit() -> AuditRecord {
+        var record = AuditRecord(byStore: "lifecycle rule")
+        record.user = author
+        return record
     }
 }
