@@ -10,6 +10,8 @@ paths:
     get: {x-rule: "store:list_audit_records", x-roles: [reader, system-reader]}
   "/v1/audit-verifications":
     post: {x-rule: "store:verify_audit_log", x-roles: [admin]}
+  "/v1/bucket-access":
+    get: {x-rule: "store:get_bucket_access", x-roles: [admin]}
   "/v1/credential-check":
     get: {x-rule: "store:check_credential", x-roles: [admin]}
   "/v1/devices/{id}/replacement":

@@ -16,7 +16,7 @@ package struct CommandAudit {
     /// The last words of the commands that change nothing. Any other command is recorded.
     private static let readers: Set = [
         "list", "show", "status", "doctor", "verify", "where", "usage", "search", "bench", "export-request",
-        "ready", "check",
+        "ready", "check", "access",
     ]
     /// These actions keep the names under which they were first recorded, so that one search finds all records.
     private static let actionNames = [

@@ -33,6 +33,9 @@ package struct ClusterCredentials: CredentialSources {
     private let calls: CallClient?
     private let nodes: [MapNode]
 
+    /// A full ledger has fewer.
+    private static let maxPages = 1000
+
     /// - Parameter cluster: `nil` while the node is stopped. Then there is only the users file.
     package init(_ directory: ClusterDirectory, cluster: ClusterClient?) throws {
         store = directory.users(try directory.open())
@@ -65,6 +68,19 @@ package struct ClusterCredentials: CredentialSources {
             if let found = try? result.get() { records += found } else { silent.append(node.name) }
         }
         return (records, silent)
+    }
+
+    /// The ledger of one node, which also has what it has fetched from the others. A record may come twice.
+    package func ledger() throws -> [CredentialRecord] {
+        var (known, records) = (CredentialCalls.Changes(), [CredentialRecord]())
+        for _ in 0..<Self.maxPages {
+            let page = try running().ask(any: nodes, CredentialCalls.changes, known)
+            records += page.records
+            // A busy node always has newer changes, so a page that is at most half full is the last.
+            if CredentialRecord.firstPage(of: page.records + page.records).count == 2 * page.records.count { break }
+            known = CredentialCalls.Changes(run: page.run, sequence: page.sequence)
+        }
+        return records
     }
 
     package func remember(_ records: [CredentialRecord]) throws {

@@ -40,9 +40,7 @@ extension Gate: AccessContext {
         if let value = connectionValue(key) { return [value] }
         if let values = request.call.conditionValues(key, action: action, of: request) { return values }
         guard api == .s3 else { return nil }
-        guard key == "aws:principalarn" else { return signerValue(key, principal).map { [$0] } }
-        // With its path and without, as among principals.
-        return principal.map { $0.conditionARNs(first: requester.signer?.user?.arn ?? $0.projectARN ?? $0.arn) }
+        return requester.conditionValues(key, as: principal) ?? signatureValue(key).map { [$0] }
     }
 
     private func connectionValue(_ key: String) -> [UInt8]? {
@@ -57,14 +55,11 @@ extension Gate: AccessContext {
     }
 
     /// For the Swift API, `PolicyDenials` has these.
-    private func signerValue(_ key: String, _ principal: PolicyCaller?) -> [UInt8]? {
+    private func signatureValue(_ key: String) -> [UInt8]? {
         let signature = requester.signature
         let text: String?
         switch key {
         case "aws:currenttime": return SwiftTimestamp.s3(now.ticks)
-        case "aws:principalaccount": return principal.map { requester.home ?? $0.projectAccount ?? $0.home }
-        case "aws:username": return principal.flatMap { $0.isRole ? nil : $0.conditionName }
-        case "aws:userid": return principal.map(userID) ?? Array("anonymous".utf8)
         case "aws:resourceaccount", "s3:resourceaccount": return requester.home
         case "aws:requestedregion":
             return request.bucket?.head.item(S3Item.region) ?? Array("\(S3Item.defaultRegion)".utf8)
@@ -74,8 +69,6 @@ extension Gate: AccessContext {
                 SwiftTimestamp.s3(($0.origin?.issued ?? 0) * SwiftTimestamp.ticksPerSecond)
             }
         case "aws:epochtime": text = "\(request.gateway.now())"
-        case "aws:principaltype": text = principal.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous"
-        case "aws:principalisawsservice", "aws:viaawsservice": text = principal.map { _ in "false" }
         case "s3:authtype": text = signature.map { $0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER" }
         case "s3:signatureversion": text = signature.map { $0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS" }
         case "s3:signatureage" where signature?.isPresigned == true:
@@ -84,11 +77,33 @@ extension Gate: AccessContext {
         }
         return text.map { Array($0.utf8) }
     }
+}
+
+extension Requester {
+    /// The condition keys that say who asks.
+    static let principalKeys: Set = [
+        "aws:principalarn", "aws:principalaccount", "aws:username", "aws:userid", "aws:principaltype",
+        "aws:principalisawsservice", "aws:viaawsservice",
+    ]
+
+    /// The values of one of `principalKeys` in the S3 API; `nil` for any other key.
+    func conditionValues(_ key: String, as principal: PolicyCaller?) -> [[UInt8]]? {
+        switch key {
+        // With its path and without, as among principals.
+        case "aws:principalarn": principal.map { $0.conditionARNs(first: signer?.user?.arn ?? $0.projectARN ?? $0.arn) }
+        case "aws:principalaccount": principal.map { [home ?? $0.projectAccount ?? $0.home] }
+        case "aws:username": principal.flatMap { $0.isRole ? nil : [$0.conditionName] }
+        case "aws:userid": [principal.map(userID) ?? Array("anonymous".utf8)]
+        case "aws:principaltype": [Array((principal.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)]
+        case "aws:principalisawsservice", "aws:viaawsservice": principal.map { _ in [Array("false".utf8)] }
+        default: nil
+        }
+    }
 
     /// The `UserId` of GetCallerIdentity. A federated session keeps its user's, so that a denial by it still binds.
     private func userID(of principal: PolicyCaller) -> [UInt8] {
-        guard let user = requester.signer?.user else { return principal.user }
-        guard let session = requester.signer?.session, !session.name.isEmpty, !session.isFederated else {
+        guard let user = signer?.user else { return principal.user }
+        guard let session = signer?.session, !session.name.isEmpty, !session.isFederated else {
             return user.id
         }
         return user.id + [UInt8(ascii: ":")] + session.name

@@ -85,7 +85,8 @@ package struct BucketPolicy: Sendable {
     ///
     /// - Parameter asMinIO: whether the bucket has MinIO's dialect.
     package func judge(_ question: PolicyQuestion, asMinIO: Bool = false) -> PolicyVerdict {
-        asMinIO ? document.judgeAsMinIOsBucket(question) : document.judge(question)
+        question.budget.probe?.policy = ("bucket policy", false)
+        return asMinIO ? document.judgeAsMinIOsBucket(question) : document.judge(question)
     }
 
     /// Whether anybody at all is let in, wherever he comes from.

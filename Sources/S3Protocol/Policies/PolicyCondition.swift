@@ -49,6 +49,8 @@ struct PolicyCondition: Sendable {
     let key: String
     /// Whether the key names a claim of a web identity token, as in `login.example.org:sub`.
     let isClaim: Bool
+    /// The operator and the key, as they are written.
+    private let heading: String
     private let comparison: Comparison
     let isNegated: Bool
     /// Without a value it holds.
@@ -83,6 +85,7 @@ struct PolicyCondition: Sendable {
     }
 
     private init(_ name: String, _ key: [UInt8], _ values: JSONValue, allowsClaims: Bool) throws(S3Error) {
+        heading = name + " " + String(decoding: key, as: UTF8.self)
         var name = name[...]
         func take(prefix: String) -> Bool {
             guard name.hasPrefix(prefix) else { return false }
@@ -178,6 +181,12 @@ struct PolicyCondition: Sendable {
 
     /// The claims that its key and its variables name.
     var claimKeys: [String] { (isClaim ? [key] : []) + patterns.flatMap { $0?.claimKeys ?? [] } }
+
+    /// Its key, and those of its variables.
+    var keys: [String] { [key] + patterns.flatMap { $0?.variableKeys ?? [] } }
+
+    /// Such as `IpAddress aws:SourceIp 192.0.2.0/24`.
+    var text: String { heading + " " + wanted.map { String(decoding: $0, as: UTF8.self) }.joined(separator: ", ") }
 
     private func holds(_ present: [[UInt8]], _ context: PolicyContext, countsUnreadable: Bool) -> Bool {
         if comparison == .null {

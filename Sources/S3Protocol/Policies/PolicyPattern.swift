@@ -50,6 +50,16 @@ struct PolicyPattern: Sendable {
         !claimKeys.isEmpty || pieces.contains { if case .variable = $0 { true } else { false } }
     }
 
+    /// Those of claims too.
+    var variableKeys: [String] {
+        pieces.compactMap { piece in
+            switch piece {
+            case .variable(let key, _), .claim(let key, _): key
+            case .literal, .wildcard: nil
+            }
+        }
+    }
+
     /// `${*}`, `${?}` and `${$}` stand for those characters; `${key, 'text'}` has a default.
     private mutating func append(variable text: ArraySlice<UInt8>, allowsClaims: Bool) {
         if text.count == 1, text.allSatisfy("*?$".utf8.contains) { return pieces.append(.literal(Array(text))) }
@@ -78,7 +88,9 @@ struct PolicyPattern: Sendable {
     }
 
     /// Returns the pattern with the request's values, which stand for themselves; `nil` if a variable has no value.
-    func resolved(_ context: PolicyContext) -> Wildcards? {
+    ///
+    /// - Parameter isKnown: a variable for which it is false matches anything.
+    func resolved(_ context: PolicyContext, knowing isKnown: (String) -> Bool = { _ in true }) -> Wildcards? {
         if let fixed { return fixed }
         guard context.budget.spend(pieces.count * Self.stepsPerPiece) else { return nil }
         var pattern = Wildcards()
@@ -86,6 +98,8 @@ struct PolicyPattern: Sendable {
             switch piece {
             case .literal(let bytes): pattern.append(literal: bytes)
             case .wildcard(let byte): pattern.append(patternByte: byte)
+            case .claim(let key, _) where !isKnown(key), .variable(let key, _) where !isKnown(key):
+                pattern.append(patternByte: UInt8(ascii: "*"))
             case .claim(let key, let fallback):
                 guard let value = context.value(ofClaim: key, or: fallback) else {
                     pattern.append(patternByte: UInt8(ascii: "*"))

@@ -80,8 +80,10 @@ package struct PolicyQuestion {
     func judge(_ statements: [PolicyStatement]) -> PolicyVerdict {
         let context = PolicyContext(values, budget: budget, claims: claims)
         var verdict = PolicyVerdict.silent
-        for statement in statements where statement.isDenial || verdict == .silent {
-            let outcome = statement.applies(to: self, context)
+        let probe = budget.probe
+        for (index, statement) in statements.enumerated() where statement.isDenial || verdict == .silent || probe != nil {
+            var outcome = statement.applies(to: self, context)
+            if let probe { outcome = probe.conclude(statement, number: index + 1, outcome, budget) }
             if budget.isExhausted { return .denied }
             if statement.isDenial {
                 if outcome.holds || (outcome.mayHold && !isByOwner) { return .denied }
@@ -105,8 +107,8 @@ struct PolicyStatement: Sendable {
     /// Texts with `*` and `?`, of which one has to match, or none may.
     struct Patterns: Sendable {
         let patterns: [[UInt8]]
-        fileprivate let isInverse: Bool
-        fileprivate let compiled: [PolicyPattern]
+        let isInverse: Bool
+        let compiled: [PolicyPattern]
 
         fileprivate init(_ patterns: [[UInt8]], isInverse: Bool, allowsClaims: Bool = false) {
             self.patterns = patterns
@@ -196,10 +198,10 @@ struct PolicyStatement: Sendable {
             let namesAdmin = actions.patterns.contains { $0.starts(with: "admin:".utf8) }
             guard namesAdmin, !actions.isInverse else { return PolicyOutcome(false) }
         } else if outcome.mayHold {
-            var match = resources.match(question.resource, context)
+            var match = covers(question.resource, context)
             for name in question.formerNames where isDenial && !resources.isInverse && !match.holds {
                 let key = question.resource.drop { $0 != UInt8(ascii: "/") }
-                let former = resources.match(PolicyQuestion.arn + name + key, context)
+                let former = covers(PolicyQuestion.arn + name + key, context)
                 if former.mayHold { match = former }
             }
             outcome.require(match)
@@ -215,6 +217,7 @@ struct PolicyStatement: Sendable {
             {
                 continue
             }
+            if context.budget.probe?.leavesOpen(condition) == true { continue }
             // A denial that singles out a user of the store follows them into a project. An exemption does not.
             if isDenial, !condition.isNegated, let own = question.caller?.valuesInStore(of: condition.key) {
                 let (key, values) = (condition.key, question.values)
@@ -224,6 +227,10 @@ struct PolicyStatement: Sendable {
             outcome.require(condition.outcome(context))
         }
         return outcome
+    }
+
+    private func covers(_ resource: [UInt8], _ context: PolicyContext) -> PolicyOutcome {
+        context.budget.probe?.match(resources, resource, context) ?? resources.match(resource, context)
     }
 
     private func applies(toPrivileged action: [UInt8], _ context: PolicyContext) -> PolicyOutcome {

@@ -8,6 +8,8 @@ package import Access
 /// Source: AWS Identity and Access Management User Guide, "Policies and permissions in IAM".
 package struct UserPolicy: Sendable {
     private let document: PolicyDocument
+    /// What a `PolicyProbe` calls it, and whether its `Allow` grants nothing by itself.
+    package var label = (name: "a policy of the user", isLimit: false)
 
     /// - Throws: `MalformedPolicy`
     package init(_ text: [UInt8]) throws(S3Error) {
@@ -51,7 +53,8 @@ package struct UserPolicy: Sendable {
     }
 
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
-        isFromMinIO ? document.judgeAsMinIO(question) : document.judge(question)
+        question.budget.probe?.policy = label
+        return isFromMinIO ? document.judgeAsMinIO(question) : document.judge(question)
     }
 
     fileprivate var isFromMinIO: Bool { document.isFromMinIO }

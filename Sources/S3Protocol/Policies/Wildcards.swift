@@ -20,8 +20,11 @@ package final class MatchBudget {
 
     private var remaining = MatchBudget.stepsPerRequest
 
+    /// Set if the questions stand for many requests.
+    let probe: PolicyProbe?
+
     /// Creates the budget of one request.
-    package init() {}
+    package init(probe: PolicyProbe? = nil) { self.probe = probe }
 
     var isExhausted: Bool { remaining < 0 }
 
@@ -93,6 +96,27 @@ struct Wildcards: Sendable {
             start = found + segment.bytes.count
         }
         return true
+    }
+
+    /// Which of some texts a pattern matches.
+    enum Coverage: Equatable {
+        case nothing, everything, unknown
+        /// None but this longer text, or those that begin with it.
+        case only([UInt8], isPrefix: Bool)
+    }
+
+    /// - Parameter isPrefix: whether `text` stands for all texts that begin with it.
+    func coverage(of text: [UInt8], isPrefix: Bool, _ budget: MatchBudget) -> Coverage {
+        guard isPrefix else { return matches(text, budget) ? .everything : .nothing }
+        if let literal { return literal.starts(with: text) ? .only(literal, isPrefix: false) : .nothing }
+        if segments.last?.bytes.isEmpty == true, matches(text, budget) { return .everything }
+        let first = segments[0]
+        let holes = Set(first.holes)
+        guard budget.spend(first.bytes.count),
+            zip(first.bytes, text).enumerated().allSatisfy({ $1.0 == $1.1 || holes.contains($0) })
+        else { return .nothing }
+        let start = Array(first.bytes.prefix(first.holes.first ?? .max))
+        return start.count > text.count ? .only(start, isPrefix: true) : .unknown
     }
 
     /// The segment must fit into the text at that offset.

@@ -14,7 +14,7 @@ FOREIGN = {"mc"}
 # All other commands without --yes, by group. They destroy nothing, or only a setting that can be entered again, or only
 # the file or object that they are told to overwrite.
 REVERSIBLE = {
-    "": "bench cat cp doctor du join launch login logout ls minio mv proxy share stat storage up",
+    "": "access bench cat cp doctor du join launch login logout ls minio mv proxy share stat storage up",
     "alert": "create delete test",
     "audit": "search",
     "backup": "create key",

@@ -17,8 +17,6 @@ package struct LedgerPart: CopyPart {
 
     private static let maxFileBytes = 256 << 20
     private static let recordsPerBatch = 1000
-    /// A full ledger has fewer.
-    private static let maxPages = 1000
 
     package init(_ directory: ClusterDirectory) { node = RunningNode(directory: directory) }
 
@@ -42,20 +40,8 @@ package struct LedgerPart: CopyPart {
     }
 
     private func currentRecords() throws -> [CredentialRecord] {
-        try node.ask { cluster in
-            let calls = try CallClient(cluster.client, in: node.directory)
-            let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
-            var (known, records) = (CredentialCalls.Changes(), [CredentialRecord]())
-            // Records that come twice are merged in the recovery.
-            for _ in 0..<Self.maxPages {
-                let page = try calls.ask(any: nodes, CredentialCalls.changes, known)
-                records += page.records.filter { !$0.isTemporary }
-                // A busy node always has newer changes, so a page that is at most half full is the last.
-                if CredentialRecord.firstPage(of: page.records + page.records).count == 2 * page.records.count { break }
-                known = CredentialCalls.Changes(run: page.run, sequence: page.sequence)
-            }
-            return records
-        }
+        // Records that come twice are merged in the recovery.
+        try node.ask { try ClusterCredentials(node.directory, cluster: $0).ledger() }.filter { !$0.isTemporary }
     }
 
     /// The records grant nothing and conflict with nothing, so the plan has no line for them.

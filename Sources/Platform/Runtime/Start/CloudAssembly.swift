@@ -91,6 +91,8 @@ package final class CloudAssembly: Sendable {
         world.projectState = { try identity.state(ofProject: $0) }
         calls.serve(IdentityLookup.users) { try identity.userIDs(named: $0) }
         calls.serve(IdentityLookup.projects) { try identity.projectIDs(named: $0) }
+        let envelope = IdentityEnvelope(clusterKey: member.identity.accessKey)
+        calls.serve(IdentityLookup.holders) { try identity.tokens.holders($0, envelope: envelope) }
         calls.serve(CredentialCalls.stored) {
             CredentialRecord.firstPage(of: try identity.storedCredentials.records(matching: CredentialChain($0)))
         }

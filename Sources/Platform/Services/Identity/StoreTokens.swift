@@ -17,7 +17,7 @@ package final class StoreTokens: IdentityProvider {
     private static let operators: Set<String> = ["admin", "manager", "member", "swiftoperator"]
     private static let most = 10_000
 
-    private let authentication: Authentication
+    let authentication: Authentication
     private let credentials: Credentials
     private let known = Mutex<[[UInt8]: Known]>([:])
     /// By access key. An entry lasts for its second, because memberships can end without a change of the database.
@@ -62,7 +62,7 @@ package final class StoreTokens: IdentityProvider {
         return answer.identity != nil
     }
 
-    private func lookUpAcceptsNames(in account: [UInt8]) throws -> Bool {
+    func lookUpAcceptsNames(in account: [UInt8]) throws -> Bool {
         let id = String(decoding: account.dropFirst(StorageAccount.resellerPrefix.count), as: UTF8.self)
         let project = try authentication.database.lookUp {
             try $0.row("SELECT domain_id FROM project WHERE id = ?", [.text(id)])
@@ -126,7 +126,7 @@ package final class StoreTokens: IdentityProvider {
         return (user.caller, min(service.end, user.token.expires + Authentication.window))
     }
 
-    private func identity(_ caller: Caller) throws -> Identity {
+    func identity(_ caller: Caller) throws -> Identity {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
             user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
