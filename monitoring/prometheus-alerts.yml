@@ -2,6 +2,22 @@
 groups:
   - name: ringfort
     rules:
+      # Every node reports the findings of the whole cluster, so these two cover all that `ringfort doctor` checks.
+      - alert: RingfortProblem
+        expr: max by (check, node) (ringfort_health_findings{severity="problem"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A health check has found the problem {{ $labels.check }}{{ with $labels.node }} on {{ . }}{{ end }}."
+          description: "`ringfort doctor` on any node gives the reason and the fix."
+      - alert: RingfortWarning
+        expr: max by (check, node) (ringfort_health_findings{severity="warning"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A health check warns of {{ $labels.check }}{{ with $labels.node }} on {{ . }}{{ end }}."
+          description: "`ringfort doctor` on any node gives the reason and the fix."
+      # The other rules are about rates, and about notes that last. No node can tell those by itself.
       - alert: RingfortNodeDown
         expr: up{job="ringfort"} == 0
         for: 2m
@@ -9,34 +25,6 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
           description: "Run `systemctl status ringfort` and `ringfort doctor` there. Check the metrics token."
-      - alert: RingfortPeerUnreachable
-        expr: min by (node) (ringfort_peer_up) == 0
-        for: 5m
-        labels: {severity: critical}
-        annotations:
-          summary: "Node {{ $labels.node }} is unreachable from another node."
-          description: "Its partitions have one replica fewer. Start it, or check the network between the nodes."
-      - alert: RingfortDeviceFailed
-        expr: ringfort_device_up == 0
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "Device {{ $labels.device }} on {{ $labels.instance }} is missing, hung, slow, failing or corrupt."
-          description: "`ringfort doctor` says which, and prints the command that fixes it."
-      - alert: RingfortDeviceFull
-        expr: ringfort_device_full == 1
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "Device {{ $labels.device }} on {{ $labels.instance }} refuses writes because it is full."
-          description: "Delete data, or add a disk with `ringfort device add`."
-      - alert: RingfortDeviceFillingUp
-        expr: ringfort_device_free_bytes / ringfort_device_total_bytes < 0.15
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "Device {{ $labels.device }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
-          description: "Delete data, or add a disk with `ringfort device add`."
       - alert: RingfortBackfillStalled
         expr: ringfort_device_behind_partitions > 0 and delta(ringfort_device_behind_partitions[1h]) >= 0
         for: 1h
@@ -44,33 +32,6 @@ groups:
         annotations:
           summary: "Device {{ $labels.device }} on {{ $labels.instance }} is not catching up with its replicas."
           description: "`ringfort rebalance status` shows what holds it up."
-      - alert: RingfortCorruptData
-        expr: increase(ringfort_auditor_damaged_total[1h]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "The auditor found corrupt data on device {{ $labels.device }} of {{ $labels.instance }}."
-          description: "It is repaired from an intact replica; ringfort doctor fails if there is none. Replace the disk if this happens again."
-      - alert: RingfortClockSkew
-        expr: max by (node) (abs(ringfort_peer_clock_offset_seconds)) > 2
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "The clock of node {{ $labels.node }} differs from another node's by {{ $value }} s."
-          description: "Signatures, tokens, expiry and retention depend on the time, and a write that got 503 can override a later one. Run `timedatectl set-ntp true` on all nodes."
-      - alert: RingfortClockJumped
-        expr: ringfort_clock_jump_seconds != 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The clock of {{ $labels.instance }} has jumped, so nothing expires there."
-          description: "Correct the clock, or run `ringfort clock confirm` if the date is right."
-      - alert: RingfortReplicationGivenUp
-        expr: max by (remote) (ringfort_replication_failed_keys) > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} keys could not be replicated to {{ $labels.remote }}."
-          description: "`ringfort replication status` names them and gives the reason."
       - alert: RingfortServerErrors
         expr: >
           sum by (instance, api) (rate(ringfort_api_requests_total{status="5xx"}[5m]))
@@ -87,8 +48,9 @@ groups:
         annotations:
           summary: "More than one {{ $labels.api }} sign-in per second is failing."
           description: "Search the log for 'Authentication failed' to find the client."
+      # Only for a separate `ringfort proxy`, which has no health checks.
       - alert: RingfortCertificateExpiring
-        expr: ringfort_tls_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        expr: ringfort_tls_certificate_expiry_timestamp_seconds - time() < 21 * 86400 unless on (instance) ringfort_peers
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -114,71 +76,6 @@ groups:
         annotations:
           summary: "The nodes have run different versions for a day."
           description: "Finish the upgrade. `ringfort status` shows the version of each node."
-  - name: ringfort-cloud
-    rules:
-      - alert: RingfortCloudDown
-        expr: ringfort_cloud_up == 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "The OpenStack APIs of {{ $labels.instance }} do not work."
-          description: "Usually their database is unreachable. `ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortHypervisorDown
-        expr: ringfort_hypervisor_up == 0
-        for: 3m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} cannot run servers."
-          description: "`ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortComputeHostDown
-        expr: max(ringfort_compute_hosts_down) > 0
-        for: 3m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $value }} enabled compute hosts are down."
-          description: "`ringfort doctor` names them. Start them, or evacuate their servers."
-      - alert: RingfortScheduleFailed
-        expr: max(ringfort_cloud_failed_schedule_runs) > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "The last scheduled snapshot or backup of {{ $value }} resources has failed."
-          description: "`ringfort doctor` names them and gives the reason. Older ones are kept."
-      - alert: RingfortBrokerDown
-        expr: ringfort_cloud_problems{component="broker"} > 0
-        for: 3m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} cannot use the message broker."
-          description: "Events wait, and servers on other hosts cannot be changed. `ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortOVNFailing
-        expr: ringfort_cloud_problems{component=~"ovn|ovn-northd"} > 0
-        for: 3m
-        labels: {severity: critical}
-        annotations:
-          summary: "Changes to networks do not reach the hosts ({{ $labels.component }} on {{ $labels.instance }})."
-          description: "`ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortExportDown
-        expr: ringfort_cloud_problems{component="exports"} > 0
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "A server on {{ $labels.instance }} has lost a disk."
-          description: "`ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortWorkerFailing
-        expr: ringfort_cloud_problems{component="workers"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "A background worker of the cloud keeps failing on {{ $labels.instance }}."
-          description: "`ringfort doctor` there gives the reason and the fix."
-      - alert: RingfortOperationStuck
-        expr: ringfort_cloud_problems{component=~".+-operations"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "Operations are stuck ({{ $labels.component }} on {{ $labels.instance }})."
-          description: "`ringfort doctor` there gives the reason and the fix."
       - alert: RingfortOperationSlow
         expr: ringfort_cloud_findings{check="operation-slow"} > 0
         for: 45m

@@ -74,18 +74,19 @@ struct DiskHealthTests {
         }
         let records = SmartRecords(directory: folder, topology: DiskTopology(files))
         let users = [records.topology.allDisks[0]: ["device d1"]]
-        #expect(!records.isCurrent)
+        func checks() -> [String] { records.findings(for: users, isInstalled: true).map(\.check) }
+        #expect(!records.isCurrent && checks() == ["disk-health-unwatched"])
         try records.refresh()
         output.withLock { $0 = #"{"smartctl": {"exit_status": 2}}"# }
         try records.refresh()
         #expect(records.isCurrent)
-        #expect(records.findings(for: users, asksDisks: false).map(\.check) == ["disk-failing"])
+        #expect(checks() == ["disk-failing"])
         let made = calls.withLock { $0 }
         let isGentle = made.allSatisfy { $0.contains("--nocheck=standby") && $0.last == "/dev/sda" }
         #expect(made.count == 2 && isGentle)
         facts.withLock { $0["/sys/block/sda/diskseq"] = "2" }
         try records.refresh()
-        #expect(records.findings(for: users, asksDisks: false).isEmpty)
+        #expect(checks() == ["disk-health-unknown"])
     }
 
     @Test func aSystemDiskWithoutRoomIsAProblem() {

@@ -30,7 +30,8 @@ import Testing
         let written = Mutex<[String]>([])
         let message = Mutex("")
         let monitor = try HealthMonitor(
-            hasCloud: false, isHypervisor: false, logger: logger, show: { shown in workers.withLock { $0 += shown } },
+            hasCloud: true, isHypervisor: false, logger: logger, workers: { [] },
+            show: { shown in workers.withLock { $0 += shown } },
             write: { report in written.withLock { $0 = report.findings.filter { $0.check == "own" }.map(\.message) } })
         defer { monitor.close() }
         try monitor.add([

@@ -30,13 +30,20 @@ package struct Finding: StoredValue, Equatable {
     package let severity: Severity
     /// A stable name for scripts, such as `node-unreachable`.
     package let check: String
-    package let message: String
-    package let fix: String
+    package private(set) var message: String
+    package private(set) var fix: String
     /// `nil` if its check can have only one.
     package private(set) var subjects: [Subject]?
+    /// The name of the node that it is about; `nil` for the whole cluster.
+    package private(set) var node: String?
 
     private static let maxReasonLength = 600
     private static let maxSubjects = 500
+    /// The cloud's findings that are about the node that reports them. All nodes report the others alike.
+    private static let hostPrefixes = [
+        "balancer-", "cloud-failed", "control-engine", "daemon-", "export-", "flavor-", "guests-", "hypervisor-",
+        "kvm-", "libvirt-", "link-", "openvswitch-", "ovn-controller-", "ovn-northd-", "tunnel-", "uplink-", "worker-",
+    ]
 
     package static func problem(_ check: String, _ message: String, fix: String) -> Finding {
         Finding(severity: .problem, check: check, message: message, fix: fix)
@@ -48,12 +55,37 @@ package struct Finding: StoredValue, Equatable {
 
     package var isProblem: Bool { severity == .problem }
 
+    /// For a finding of the cloud's checks.
+    package var isAboutHost: Bool { Self.hostPrefixes.contains(where: check.hasPrefix) }
+
     /// This finding with a reason after its message, which must not end in a period.
     package func because(_ reason: String) -> Finding {
         let line = reason.split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(Self.maxReasonLength)
         let end = line.last == "." || line.last == "?" ? "" : "."
-        return Finding(
-            severity: severity, check: check, message: "\(message): \(line)\(end)", fix: fix, subjects: subjects)
+        var finding = self
+        finding.message = "\(message): \(line)\(end)"
+        return finding
+    }
+
+    /// This finding with its `node`.
+    package func on(_ node: String?) -> Finding {
+        var finding = self
+        finding.node = node
+        return finding
+    }
+
+    /// This finding as another node shows it, whose reader has to know where to apply the fix.
+    package func relayed(from node: String) -> Finding {
+        var finding = self
+        finding.message = "On \(node): \(message)"
+        return finding
+    }
+
+    /// This finding with one more sentence in its fix.
+    package func advising(_ sentence: String) -> Finding {
+        var finding = self
+        finding.fix = "\(fix) \(sentence)"
+        return finding
     }
 
     /// This finding with its `subjects`.

@@ -72,6 +72,9 @@ struct HealthBoard {
         if let since = entry.runningSince, now - since > .seconds(timeoutSeconds), let failure = check.failure {
             return check.notes + [failure.because("no response for \(timeoutSeconds) seconds")]
         }
+        if let since = entry.runningSince, now - since > HealthCheck.maxRunTime {
+            return check.notes + entry.outcome.findings + [check.pending]
+        }
         guard let since = entry.failingSince, let last = entry.lastRun, last - since < check.grace else {
             return check.notes + entry.outcome.findings
         }

@@ -2,34 +2,33 @@ import Daemon
 
 extension HealthCheck {
     /// Longer than the pause between two attempts of a task.
-    private static let maxFailureTime = Duration.seconds(45)
+    private static let maxFailureTime = scaled(.seconds(45))
+    /// Any user can make these fail with a rule of a bucket.
+    private static let workersOfUsers: Set = ["bucket-rules", "container-sync", "inventory", "notifications"]
 
-    /// Reports background tasks that keep failing, or that an operator has paused, and daemons that have hung.
-    static func workers(_ tasks: @escaping @Sendable () -> [PeriodicTask]) -> HealthCheck {
-        HealthCheck("workers") { outcome in
-            outcome.findings = DaemonRestarts.findings
-            for task in tasks().sorted(by: { $0.control.name < $1.control.name }) {
-                outcome.findings += [finding(for: task, now: .now)].compactMap { $0 }
-            }
+    /// Reports workers that keep failing, or that an operator has paused, and daemons that have hung.
+    static func workers(scope: Scope, _ all: @escaping @Sendable () -> [WorkerControl]) -> HealthCheck {
+        HealthCheck("workers", scope: scope, every: scope == .services ? .seconds(5) : .zero) { outcome in
+            outcome.findings = DaemonRestarts.findings + all().compactMap(finding)
         }
     }
 
-    static func finding(for task: PeriodicTask, now: ContinuousClock.Instant) -> Finding? {
-        let name = task.control.name
-        switch task.control.status.state {
+    static func finding(for worker: WorkerControl) -> Finding? {
+        let name = worker.name
+        switch worker.status.state {
         case .stopped: return nil
         case .paused:
-            return .note(
-                "worker-paused", "The worker \(name) is paused, so its part of the cloud stands still.",
-                fix: "Run `ringfort workers resume \(name)`.")
+            return Finding.note(
+                "worker-paused", "The worker \(name) is paused, so its work stands still.",
+                fix: "Run `ringfort workers resume \(name)`."
+            ).about([name])
         case .idle, .running:
-            guard let failure = task.failure, !failure.isDatabaseOutage, now - failure.since > maxFailureTime else {
-                return nil
-            }
-            return Finding.problem(
+            guard let cause = worker.failure(lasting: maxFailureTime) else { return nil }
+            let finding = workersOfUsers.contains(name) ? Finding.note : Finding.problem
+            return finding(
                 "worker-failing", "The worker \(name) keeps failing",
-                fix: "Remove the cause; the worker tries again by itself. `ringfort workers` counts its errors."
-            ).because(failure.reason).about([name])
+                "Remove the cause. The worker tries again by itself, or at once with `ringfort workers run \(name)`."
+            ).because(cause).about([name])
         }
     }
 }

@@ -2,7 +2,7 @@ package import Daemon
 package import Logging
 import Synchronization
 
-/// Runs a node's health checks in the background and keeps their results, so that whoever asks never waits for one.
+/// A node's list of health checks. It runs them in the background and keeps their results, which all views show.
 package final class HealthMonitor: Sendable {
     /// How far the start of the services, or of the hypervisor, has come.
     package enum Stage: Sendable {
@@ -14,7 +14,7 @@ package final class HealthMonitor: Sendable {
     private struct State {
         var board = HealthBoard()
         var runs: [String: RepeatedWork] = [:]
-        var tasks: [String: PeriodicTask] = [:]
+        var isClosed = false
         var publisher: RepeatedWork?
         /// The checks that the current refresh waits for, each with whether it has begun a run since.
         var awaited: [String: Bool]?
@@ -27,6 +27,8 @@ package final class HealthMonitor: Sendable {
         var isClosed = false
     }
 
+    /// The store's checks.
+    package let requested = RequestedChecks()
     private let logger: Logger
     private let show: @Sendable ([WorkerControl]) -> Void
     private let write: @Sendable (HealthReport) throws -> Void
@@ -39,15 +41,21 @@ package final class HealthMonitor: Sendable {
     private let refresh = WorkerControl(name: "health-refresh", unit: .objects)
 
     /// - Parameters:
-    ///   - show: adds workers to `ringfort workers`.
-    ///   - write: gets the first report before this returns, and then each one that differs from the last.
+    ///   - workers: those of `ringfort workers`, which all get a check.
+    ///   - show: adds some to them.
+    ///   - write: gets the first report before this returns, and then each one that differs from the last. It
+    ///     is not called on a node that only stores.
     package init(
-        hasCloud: Bool, isHypervisor: Bool, logger: Logger, show: @escaping @Sendable ([WorkerControl]) -> Void,
-        write: @escaping @Sendable (HealthReport) throws -> Void
+        hasCloud: Bool, isHypervisor: Bool, logger: Logger, workers: @escaping @Sendable () -> [WorkerControl],
+        show: @escaping @Sendable ([WorkerControl]) -> Void, write: @escaping @Sendable (HealthReport) throws -> Void
     ) throws {
         self.logger = logger
         self.show = show
         self.write = write
+        guard hasCloud || isHypervisor else {
+            try add([.workers(scope: .node, workers)])
+            return
+        }
         state.withLock { state in
             state.board.cloud = hasCloud ? .starting : nil
             state.board.hypervisor = isHypervisor ? .starting : nil
@@ -60,11 +68,32 @@ package final class HealthMonitor: Sendable {
         state.withLock { $0.publisher = publisher }
         refresh.onRequest { publisher.hurry() }
         show([refresh])
-        try add([HealthCheck.workers { [self] in state.withLock { Array($0.tasks.values) } }])
+        try add([.workers(scope: .services, workers)])
     }
 
-    /// Never blocks.
+    /// About the cloud alone. Never blocks.
     package var report: HealthReport { state.withLock { $0.board.report(now: .now) } }
+
+    /// What every view shows: the findings about the cloud and the store, with the problems first. Blocks for up to the
+    /// timeout of `freshness`.
+    ///
+    /// - Parameter node: the name of this one.
+    package func report(_ freshness: Freshness, of scopes: [HealthCheck.Scope] = [.cluster, .node], on node: String?)
+        -> HealthReport
+    {
+        let (own, relayed) = requested.results(of: scopes, freshness)
+        var report = report
+        var findings = own[.cluster]?.findings ?? []
+        findings += report.findings.map { $0.isAboutHost ? $0.on(node) : $0 }
+        findings += (own[.node]?.findings ?? []).map { $0.on(node) }
+        // Nodes that share a database find the same.
+        findings += relayed.filter { other in
+            other.node != nil
+                || !report.findings.contains { $0.check == other.check && ($0.isProblem || !other.isProblem) }
+        }
+        report.findings = findings.filter(\.isProblem) + findings.filter { !$0.isProblem }
+        return report
+    }
 
     /// Why no request to the APIs can succeed now, in words that anybody may read.
     package var outage: String? {
@@ -90,7 +119,8 @@ package final class HealthMonitor: Sendable {
     /// Starts checks. Each replaces the one with its name.
     package func add(_ checks: [HealthCheck]) throws {
         remove(checks)
-        for check in checks {
+        for check in checks where check.scope != .services { try requested.add(check) }
+        for check in checks where check.scope == .services {
             state.withLock { $0.board.add(check) }
             let run = try RepeatedWork { [self] in
                 state.withLock { state in
@@ -107,13 +137,14 @@ package final class HealthMonitor: Sendable {
             }
             let isOpen = state.withLock { state in
                 state.runs[check.name] = run
-                return state.publisher != nil
+                return !state.isClosed
             }
             if !isOpen { run.cancel() }
         }
     }
 
     package func remove(_ checks: [HealthCheck]) {
+        requested.remove(where: checks.map(\.name).contains)
         for check in checks {
             let run = state.withLock { state in
                 state.board.remove(check.name)
@@ -125,15 +156,11 @@ package final class HealthMonitor: Sendable {
     }
 
     /// Shows tasks in `ringfort workers`, and reports those that keep failing.
-    package func watch(_ tasks: [PeriodicTask]) {
-        state.withLock { state in
-            for task in tasks { state.tasks[task.control.name] = task }
-        }
-        show(tasks.map(\.control))
-    }
+    package func watch(_ tasks: [PeriodicTask]) { show(tasks.map(\.control)) }
 
     package func register(on registry: MetricsRegistry) throws {
         let current = report
+        guard current.cloud != nil || current.hypervisor != nil else { return }
         if current.cloud != nil {
             try registry.gauge("ringfort_cloud_up", "1 if the OpenStack APIs of this node work") { [self] in
                 report.cloud?.ready == true ? 1 : 0
@@ -144,7 +171,7 @@ package final class HealthMonitor: Sendable {
                 report.hypervisor?.ready == true ? 1 : 0
             }
         }
-        try registry.gauges("ringfort_cloud_findings", "Current findings of ringfort doctor", by: "check") { [self] in
+        try registry.gauges("ringfort_cloud_findings", "Current findings about the cloud", by: "check") { [self] in
             Dictionary(report.findings.map { ($0.check, 1.0) }, uniquingKeysWith: +)
         }
         try registry.gauges("ringfort_cloud_problems", "Problems of each part of the cloud", by: "component") {
@@ -160,7 +187,9 @@ package final class HealthMonitor: Sendable {
     /// Nothing is written after this. It does not wait for checks, which may hang.
     package func close() {
         published.withLock { $0.isClosed = true }
+        requested.remove { _ in true }
         let runs = state.withLock { state in
+            state.isClosed = true
             let publisher = state.publisher.take()
             return Array(state.runs.values) + [publisher].compactMap { $0 }
         }

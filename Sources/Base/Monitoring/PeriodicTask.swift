@@ -4,20 +4,11 @@ import Synchronization
 
 /// Background work of a service that repeats, and shows in `ringfort workers`.
 package final class PeriodicTask: Sendable {
-    /// Why the latest passes have failed.
-    package struct Failure: Sendable {
-        package let reason: String
-        /// The cause is a database that is unreachable or busy, which is reported on its own.
-        package let isDatabaseOutage: Bool
-        /// When the first of them failed.
-        package let since: ContinuousClock.Instant
-    }
-
     /// One pass at a time, and how the last one went.
     private final class Passes: Sendable {
         let control: WorkerControl
         let logger: Logger
-        let failure = Mutex<Failure?>(nil)
+        let hasFailed = Atomic(false)
 
         init(control: WorkerControl, logger: Logger) {
             self.control = control
@@ -29,7 +20,8 @@ package final class PeriodicTask: Sendable {
             guard control.advance(0) else { return true }
             control.beginPass(total: nil)
             defer { control.endPass() }
-            var recoveryTime = failure.withLock { $0 }.map { _ in ContinuousClock.now + PeriodicTask.recoveryTime }
+            var recoveryTime =
+                hasFailed.load(ordering: .relaxed) ? ContinuousClock.now + PeriodicTask.recoveryTime : nil
             do {
                 try work {
                     if let time = recoveryTime, ContinuousClock.now > time {
@@ -47,22 +39,16 @@ package final class PeriodicTask: Sendable {
         }
 
         private func recover() {
-            if failure.withLock({ $0.take() }) != nil { control.noteRecovery() }
+            if hasFailed.exchange(false, ordering: .relaxed) { control.noteRecovery() }
         }
 
         private func fail(_ error: any Error) {
-            control.note(error: "\(error)")
-            let isFirst = failure.withLock { failure in
-                let since = failure?.since
-                failure = Failure(
-                    reason: Finding.reason(error), isDatabaseOutage: HealthCheck.isDatabaseOutage(error),
-                    since: since ?? .now)
-                return since == nil
-            }
-            guard isFirst else { return }
-            // An outage of the database fails every task, and its health check logs it once.
+            // An outage of the database fails every task, and its health check reports and logs it once.
+            let isOutage = HealthCheck.isDatabaseOutage(error)
+            control.note(error: "\(error)", cause: isOutage ? nil : Finding.reason(error))
+            guard !hasFailed.exchange(true, ordering: .relaxed) else { return }
             logger.log(
-                level: HealthCheck.isDatabaseOutage(error) ? .debug : .error,
+                level: isOutage ? .debug : .error,
                 "A background task failed and will be retried",
                 metadata: ["task": "\(control.name)", "reason": "\(error)"])
         }
@@ -90,9 +76,6 @@ package final class PeriodicTask: Sendable {
     }
 
     package var control: WorkerControl { passes.control }
-
-    /// `nil` while it works.
-    package var failure: Failure? { passes.failure.withLock { $0 } }
 
     /// Ends the task and waits for it.
     package func stop() {

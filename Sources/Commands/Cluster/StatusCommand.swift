@@ -25,10 +25,7 @@ struct StatusCommand: ParsableCommand {
 
     @OptionGroup var options: AdminOptions
 
-    @Flag(
-        help:
-            "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, clocks differ, or the cloud has a problem."
-    )
+    @Flag(help: "Exit with 1 if a health check has found a problem. They are the checks of `ringfort doctor`.")
     var check = false
 
     func run() throws {
@@ -46,33 +43,31 @@ struct ShowStatus: AdminRequest {
 private struct StatusReport {
     let options: RunningStoreOptions
 
+    /// The findings whose messages the member `warnings` repeats.
+    private static let warningChecks = ["mixed-versions", "device-missing", "node-unreachable", "clock-skew"]
+
     func make() throws -> AdminReport {
         try options.ask { client in
             let map = try client.map()
-            let nodes = try NodeView.all(map, client)
             let directory = ClusterDirectory(options.data)
+            let checks = try HealthService.request(.current, from: client, in: directory)
+            let nodes = try NodeView.all(map, client)
             let capacity = Capacity(
                 map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
-            let cloud = try HealthFile(directory).read(of: client.node)
-            var findings =
-                try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
-                + LossHealth(client, in: directory, nodes: nodes).findings() + cloud.findings
-            // A rolling upgrade goes on when this report is healthy, and the next node could freeze that guest.
-            let diagnoses = try NodeDiagnosis.ask(nodes, CallClient(client.client, in: directory))
-            if let outdated = NodeDiagnosis.outdatedPeers(diagnoses) { findings.append(outdated) }
-            let problems = findings.filter(\.isProblem)
+            let health = try checks()
             var report = AdminReport(
-                json(map, nodes, capacity, findings, cloud, process: client.node.process),
-                hasProblems: !problems.isEmpty)
-            describe(map, nodes, capacity, problems, cloud, in: &report)
+                json(map, nodes, capacity, health, process: client.node.process),
+                hasProblems: health.findings.contains(where: \.isProblem))
+            describe(map, nodes, capacity, health, in: &report)
             return report
         }
     }
 
     private func describe(
-        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding], _ cloud: HealthReport,
+        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ health: HealthReport,
         in report: inout AdminReport
     ) {
+        let problems = health.findings.filter(\.isProblem)
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         report.add("Cluster map version \(map.version), links between nodes \(links)\n")
         var table = TextTable("NODE", "ROLE", "ADDRESS", "STATE", "MAP", "CLOCK", "PROGRAM")
@@ -102,47 +97,24 @@ private struct StatusReport {
         if saved > 0 || map.policies.contains(where: { $0.compression != nil }) {
             report.add("Compression: saves \(Terminal.size(saved)) on the devices")
         }
-        if let apis = cloud.cloud { report.add("OpenStack services: \(apis.state.rawValue)") }
-        if let hypervisor = cloud.hypervisor { report.add("Hypervisor: \(hypervisor.state.rawValue)") }
+        if let apis = health.cloud { report.add("OpenStack services: \(apis.state.rawValue)") }
+        if let hypervisor = health.hypervisor { report.add("Hypervisor: \(hypervisor.state.rawValue)") }
         for fact in HealthReport.Fact.allCases {
-            if let text = cloud.facts[fact] { report.add("\(fact.title): \(text)") }
+            if let text = health.facts[fact] { report.add("\(fact.title): \(text)") }
         }
+        for note in health.findings where !note.isProblem { report.add("Note: \(note.message)") }
         report.add(
             problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
         for problem in problems { report.add("  " + problem.message) }
-        let replicas = ClusterHealth(map: map, nodes: nodes, data: options.data).replicaNotes
-        for note in replicas + cloud.findings where !note.isProblem { report.add("\nNote: \(note.message)") }
-        for warning in warnings(map, nodes) { report.add("\nWarning: \(warning)") }
-    }
-
-    private func warnings(_ map: ClusterMap, _ nodes: [NodeView]) -> [String] {
-        let programs = nodes.filter { $0.standing != nil }.map { "\($0.node.name) runs \($0.programText)" }
-        let isMixed = Set(nodes.filter { $0.standing != nil }.map(\.programText)).count > 1
-        let mixture = isMixed ? ["the nodes run different programs: \(programs.joined(separator: ", "))"] : []
-        let unserved = nodes.flatMap { view in
-            let served = Set((view.status?.devices ?? []).map { Int($0.device) })
-            return map.devices(of: view.node.id).filter { view.status != nil && !served.contains($0.id) }.map {
-                device in
-                let name = "\(view.node.name)/\(device.name)"
-                return
-                    "device \(name) (\(device.path)) is not served, and the log of its node says why: mount its disk and start the "
-                    + "node again, or put another one in its place (`ringfort device replace \(name) --with PATH`)"
-            }
-        }
-        return mixture + unserved
-            + nodes.compactMap { view in
-                guard view.standing != nil else { return "node \(view.node.name) can't be reached" }
-                guard view.hasWrongClock else { return nil }
-                return
-                    "the clock of node \(view.node.name) is \(view.offset) s off: the newest time wins a write, so set it right"
-            }
     }
 
     private func json(
-        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ findings: [Finding], _ cloud: HealthReport,
-        process: Int
-    ) -> JSONValue {
-        let problems = findings.filter(\.isProblem)
+        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ health: HealthReport, process: Int
+    )
+        -> JSONValue
+    {
+        let (findings, problems) = (health.findings, health.findings.filter(\.isProblem))
+        let warnings = findings.filter { Self.warningChecks.contains($0.check) }.map(\.message)
         let usage = ProcessUsage.sample(directory: "/proc/\(process)")
         let devices = nodes.flatMap { view in
             (view.status?.devices ?? []).map { device -> JSONValue in
@@ -154,8 +126,8 @@ private struct StatusReport {
             "process": process, "resident_bytes": usage.residentBytes, "anonymous_bytes": usage.anonymousBytes,
             "map_version": map.version, "encryption": map.encryptsLinks ? "on" : "off", "nodes": nodes.map(\.json),
             "devices": devices, "capacity": capacity.json, "healthy": problems.isEmpty, "problems": problems,
-            "notes": findings.filter { !$0.isProblem }, "warnings": warnings(map, nodes),
+            "notes": findings.filter { !$0.isProblem }, "warnings": warnings,
         ])
-        return value.with(cloud.readinessMembers)
+        return value.with(health.readinessMembers)
     }
 }

@@ -2,6 +2,7 @@ import Access
 import Alerts
 import AuditLog
 import CloudRuntime
+import ClusterCommands
 import ClusterMap
 import Daemon
 import Diagnostics
@@ -12,6 +13,7 @@ import Membership
 import NIOCore
 import NodeCommands
 import PlatformKit
+import Proxy
 import ProxyRouter
 import Storage
 
@@ -48,20 +50,20 @@ struct MemberRun {
         let address = NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort)
-        try process.logger.toleratingFullDisk { try address.write(to: member.directory) }
-        try keepReserve()
         // Before the cloud, which may wait for its database.
-        let alerts = try parts.start("alerts") { try startAlerts(at: address, health, audit) } stop: { $0.close() }
+        let alerts = try parts.start("alerts") { try startAlerts(health) } stop: { $0.close() }
+        try startChecks(on: health, at: address, alerts, audit)
+        try process.logger.toleratingFullDisk { try address.write(to: member.directory) }
+        try keepReserve(health)
         try minio?.admitClients(to: member, places, process: process)
-        try parts.start("MinIO's files") {
-            try minio?.startFill(of: member, logger: process.logger) ?? []
-        } stop: { for task in $0 { task.stop() } }
+        health.watch(
+            try parts.startTasks("MinIO's files") { try minio?.startFill(of: member, logger: process.logger) ?? [] })
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 host: places.storeHost, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption, frontend: places.frontend)
             try process.logger.toleratingFullDisk { try ready.writeCredentials(to: member.directory, firstKey: nil) }
-            if places.clientHost.isAutomatic { try followAddress(ready) }
+            if places.clientHost.isAutomatic { try followAddress(ready, health) }
             if let origin = places.dashboard.origin { proxy.application.dashboard.lead(to: origin, port: 0) }
             try renewFirstKeyForNewCloud(ready)
             let cloud: CloudRun?
@@ -72,7 +74,7 @@ struct MemberRun {
             // Services that are stopping are no problem to report.
             try parts.onStop("health reports") {
                 alerts.close()
-                health?.close()
+                health.close()
             }
             let dashboard = cloud?.dashboardURL.map { DashboardLine(url: $0, data: data, password: firstKey) }
             if let minio, !json {
@@ -93,9 +95,9 @@ struct MemberRun {
     }
 
     /// Keeps serving for `--stop-delay`, while load balancers and clients move to other nodes.
-    private func announceStop(_ health: HealthMonitor?) {
+    private func announceStop(_ health: HealthMonitor) {
         member.readiness?.announceStop()
-        health?.announceStop()
+        health.announceStop()
         member.proxy?.listener.endKeepAlive()
         let deadline = ContinuousClock.now + .seconds(places.stopDelay)
         while ContinuousClock.now < deadline { usleep(50_000) }
@@ -114,15 +116,15 @@ struct MemberRun {
         try ready.writeCredentials(to: directory, firstKey: try current ?? RandomBytes.makeKeyText())
     }
 
-    private func keepReserve() throws {
+    private func keepReserve(_ health: HealthMonitor) throws {
         let reserve = SpaceReserve(in: member.directory.path)
         reserve.fill()
         let chore = Chore("space-reserve", everySeconds: 60) { _ in reserve.fill() }
-        try parts.startTasks("space reserve") { try [chore].start(logger: process.logger) }
+        health.watch(try parts.startTasks("space reserve") { try [chore].start(logger: process.logger) })
     }
 
     /// Keeps `credentials.env` right when the machine gets another address. The cloud's files follow `clientHost`.
-    private func followAddress(_ ready: ReadyLine) throws {
+    private func followAddress(_ ready: ReadyLine, _ health: HealthMonitor) throws {
         let chore = Chore("client-address", everySeconds: 2) { [member, clientHost = places.clientHost] _ in
             try clientHost.refresh { host in
                 member.certificates?.renew()
@@ -131,28 +133,39 @@ struct MemberRun {
                 try moved.writeCredentials(to: member.directory, firstKey: nil)
             }
         }
-        try parts.startTasks("client address") { try [chore].start(logger: process.logger) }
+        health.watch(try parts.startTasks("client address") { try [chore].start(logger: process.logger) })
     }
 
-    private func startAlerts(at address: NodeFile, _ health: HealthMonitor?, _ audit: AuditService) throws -> AlertService {
+    private func startAlerts(_ health: HealthMonitor) throws -> AlertService {
         try AlertService(
-            directory: member.directory, identity: member.identity, membership: member.map, address: address,
-            calls: member.calls.own, health: health, audit: audit, logger: process.logger
-        ) { [data = member.directory.path] in try ReplicationHealth.examine(map: $0, data: data) }
+            directory: member.directory, identity: member.identity, membership: member.map, calls: member.calls.own,
+            health: health, logger: process.logger)
     }
 
-    /// `nil` on a node that only stores.
-    private func startHealthMonitor() throws -> HealthMonitor? {
+    private func startChecks(on health: HealthMonitor, at address: NodeFile, _ alerts: AlertService, _ audit: AuditService)
+        throws
+    {
+        let (list, gateway) = (StoreChecks(member.directory, identity: member.identity), member.proxy?.application.gateway)
+        let connections = list.ofConnections(alerts: alerts, audit: audit, gateway: gateway) { [weak member] in
+            member?.workers ?? []
+        }
+        try parts.startChecks(list.ofCluster(through: address) + list.ofMachine(process: getpid()) + connections, on: health)
+        try HealthService.serve(health, of: list, on: member.calls.own, metrics: process.registry) { [map = member.map] in
+            map.map?.node(map.nodeID)?.name
+        }
+        gateway?.peers.value = { [map = member.map] in map.probes.mapValues(\.isUp) }
+    }
+
+    private func startHealthMonitor() throws -> HealthMonitor {
         let hasCloud = cloudOptions != nil && member.proxy != nil
-        guard hasCloud || host.isHypervisor else { return nil }
         let health = try parts.start("health monitor") {
             try HealthMonitor(
                 hasCloud: hasCloud, isHypervisor: host.runsServers, logger: process.logger,
-                show: { [member] in member.add($0) },
+                workers: { [weak member] in member?.workers ?? [] }, show: { [member] in member.add($0) },
                 write: { [file = HealthFile(member.directory)] in try file.write($0) })
         } stop: { $0.close() }
         try health.register(on: process.registry)
-        if !hasCloud {
+        if !hasCloud, host.isHypervisor {
             let error = CommandError("--hypervisor requires --cloud-port, on a node with an API")
             health.setHypervisor(.failed(HypervisorStart.failure(error)))
         }
@@ -168,8 +181,8 @@ struct MemberRun {
         trust()
     }
 
-    private func openCloud(beside proxy: ProxyAssembly, _ health: HealthMonitor?, _ parts: Parts) throws -> CloudRun? {
-        guard let cloudOptions, let health else {
+    private func openCloud(beside proxy: ProxyAssembly, _ health: HealthMonitor, _ parts: Parts) throws -> CloudRun? {
+        guard let cloudOptions else {
             member.share(nil)
             trustOthers(proxy)
             CloudMembership.record(nil, of: member.context)

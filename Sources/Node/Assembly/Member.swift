@@ -136,6 +136,9 @@ package final class Member: Sendable {
     /// Shows more background workers in `ringfort workers`.
     package func add(_ workers: [WorkerControl]) { running.withLock { $0?.storage }?.add(workers) }
 
+    /// All of `ringfort workers`.
+    package var workers: [WorkerControl] { running.withLock { $0?.storage }?.registry.all ?? [] }
+
     /// See `ClusterMetrics.accounts`.
     package var localAccounts: [String] { clusterMetrics.withLock { $0 }?.accounts ?? [] }
 

@@ -35,8 +35,7 @@ extension Parts {
         return pool
     }
 
-    /// Starts background tasks.
-    @discardableResult
+    /// Starts background tasks. The caller passes them on to `HealthMonitor.watch`.
     package func startTasks(_ name: String = "tasks", _ tasks: () throws -> [PeriodicTask]) throws -> [PeriodicTask] {
         try start(name, tasks) { for task in $0 { task.stop() } }
     }

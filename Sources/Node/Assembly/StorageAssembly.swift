@@ -125,6 +125,7 @@ package final class StorageAssembly: Sendable {
         if let exchange {
             let started = try [Chore("disk-stamps", everySeconds: 1) { _ in exchange.exchange() }].start(logger: logger)
             exchanges.withLock { $0 = started }
+            add(started.map(\.control))
         }
         return services.start()
     }

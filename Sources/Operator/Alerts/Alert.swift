@@ -1,13 +1,15 @@
 import Diagnostics
 import JSON
-import Monitoring
+package import Monitoring
 
 /// One subject of a finding. It stays the same alert while the finding's wording changes.
 struct Alert: StoredValue, Equatable {
     /// What has to be examined to know whether an alert holds.
     struct Source: StoredValue, Hashable {
         enum Part: String, StoredValue {
-            case cluster, replication, cloud
+            case cluster, cloud
+            /// Only version 1.0 raises such alerts; this one counts them as the cluster's.
+            case replication
             /// These belong to one node.
             case store, machine, host
         }
@@ -30,11 +32,14 @@ struct Alert: StoredValue, Equatable {
     private static let maxBriefBytes = 400
     private static let maxMessageBytes = 2000
     /// Other notes are about the operator's own choices, or about work in progress.
-    private static let notePrefixes = ["schedule-", "backup-", "quarantined", "keys-pending-deletion", "vault-key-"]
+    fileprivate static let notePrefixes = [
+        "schedule-", "backup-", "quarantined", "keys-pending-deletion", "vault-key-", "worker-failing",
+        "web-identity-",
+    ]
 
     /// None for a finding that nobody has to act on.
     static func all(of finding: Finding, from source: Source) -> [Alert] {
-        guard finding.isProblem || notePrefixes.contains(where: finding.check.hasPrefix) else { return [] }
+        guard finding.raisesAlert else { return [] }
         let message = finding.message.line(maxBytes: maxMessageBytes)
         let fix = finding.fix.line(maxBytes: maxMessageBytes)
         let subjects: [Finding.Subject?] = finding.subjects ?? [nil]
@@ -55,4 +60,9 @@ struct Alert: StoredValue, Equatable {
         brief.fix = nil
         return brief
     }
+}
+
+extension Finding {
+    /// Whether somebody has to act on it.
+    package var raisesAlert: Bool { isProblem || Alert.notePrefixes.contains(where: check.hasPrefix) }
 }

@@ -17,7 +17,7 @@ enum AlertCalls {
         let sender: Int?
         /// `nil` if it has the poll's digest.
         let state: AlertState?
-        let machine: BackgroundCheck.Result?
+        let machine: CheckResults?
         let cloud: [Finding]
         /// Whether `cloud` is complete; `nil` on a node without a cloud.
         let isCloudReady: Bool?

@@ -20,9 +20,12 @@ package struct AlertFile: Sendable {
         box = SealedBox(key: identity.accessKey.derive("alerts"))
     }
 
-    /// What `ringfort doctor` says about alerts.
+    /// A problem if it cannot be read.
     package var findings: [Finding] {
-        do { return try read().findings } catch {
+        do {
+            _ = try read()
+            return []
+        } catch {
             let fix = "If `ringfort alert list` lacks channels, add them again. Otherwise remove the file."
             return [
                 Finding.problem("alerts-unreadable", "The alert channels cannot be read", fix: fix).because("\(error)")

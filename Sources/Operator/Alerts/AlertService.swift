@@ -1,9 +1,7 @@
-package import AuditLog
-package import ClusterMap
+import ClusterMap
 import Daemon
 import Diagnostics
 import Faults
-import Glibc
 import HTTPClient
 package import LocalNode
 package import Logging
@@ -15,14 +13,11 @@ import Synchronization
 
 /// A node's part in sending alerts. See Documentation/decisions/0065-alerts-need-no-majority.md.
 package final class AlertService: Sendable {
-    private let directory: ClusterDirectory
     private let identity: ClusterIdentity
     private let membership: MapService
-    private let address: NodeFile
-    private let health: HealthMonitor?
+    private let health: HealthMonitor
     private let logger: Logger
     private let store: AlertStore
-    private let machine, replication: BackgroundCheck
     private let client = HTTPClient()
     private let decision = Mutex(AlertDecision())
     /// When each node, by number, has last polled this one.
@@ -34,8 +29,7 @@ package final class AlertService: Sendable {
     private let rounds = Mutex<RepeatedWork?>(nil)
 
     /// The pause between two rounds.
-    private static let interval = Duration.milliseconds(
-        getenv("RINGFORT_TEST_ALERT_MS").flatMap { UInt16(String(cString: $0)) } ?? 15_000)
+    private static let interval = HealthCheck.round
     /// Longer than a round in which every request times out.
     private static let takeoverTime = interval * 5
     /// After a start, the cloud's checks keep problems to themselves for their grace periods.
@@ -43,27 +37,14 @@ package final class AlertService: Sendable {
 
     /// Starts the rounds, and serves `AlertCalls`.
     package init(
-        directory: ClusterDirectory, identity: ClusterIdentity, membership: MapService, address: NodeFile,
-        calls: CallTable, health: HealthMonitor?, audit: AuditService, logger: Logger,
-        examineReplication: @escaping @Sendable (ClusterMap) throws -> [Finding]
+        directory: ClusterDirectory, identity: ClusterIdentity, membership: MapService, calls: CallTable,
+        health: HealthMonitor, logger: Logger
     ) throws {
-        self.directory = directory
         self.identity = identity
         self.membership = membership
-        self.address = address
         self.health = health
         self.logger = logger
         store = try AlertStore(AlertFile(directory, identity), logger: logger)
-        machine = BackgroundCheck("machine", every: Self.interval * 20) {
-            SmartRecords.system.refreshIfDue()
-            return MachineHealth(directory: directory, process: getpid())
-                .findings(
-                    member: try MemberFile.open(directory), devices: membership.map?.devices(of: membership.nodeID))
-                + audit.findings
-        }
-        replication = BackgroundCheck("replication", every: Self.interval * 4) {
-            try membership.map.map(examineReplication) ?? []
-        }
         serve(on: calls)
         let work = try RepeatedWork { [self] in
             do { try runRound() } catch {
@@ -73,6 +54,9 @@ package final class AlertService: Sendable {
         }
         rounds.withLock { $0 = work }
     }
+
+    /// The channels that fail.
+    package var findings: [Finding] { store.state.findings }
 
     /// Cancels the messages that are being sent, and saves the state. It may be called again.
     package func close() {
@@ -115,11 +99,11 @@ package final class AlertService: Sendable {
         guard !client.isClosed else { throw Fault.ending }
         polls.withLock { $0[poll.node] = .now }
         let state = store.state
-        let cloud = health?.report
+        let (cloud, own) = (health.report, health.requested.results(of: [.node], .cached).own)
         return AlertCalls.Report(
-            sender: sender, state: state.digest == poll.digest ? nil : state, machine: machine.latest(),
-            cloud: cloud?.findings ?? [],
-            isCloudReady: cloud?.cloud.map { $0.ready && startedAt.duration(to: .now) > Self.warmUpTime },
+            sender: sender, state: state.digest == poll.digest ? nil : state, machine: own[.node],
+            cloud: cloud.findings,
+            isCloudReady: cloud.cloud.map { $0.ready && startedAt.duration(to: .now) > Self.warmUpTime },
             retried: Array(retried.withLock { exchange(&$0, with: [:]) }.values))
     }
 
@@ -143,30 +127,19 @@ package final class AlertService: Sendable {
         if reports.contains(where: { $0?.sender ?? own < own }) {
             standBy()
         } else {
-            let cluster = ClusterClient(client: nodes, node: address)
-            let views = try NodeView.all(map, cluster)
             let others = zip(map.nodes, reports).filter { $0.number != own && $1 != nil }.map(\.0)
-            let losses = try LossHealth(calls, nodes: views, data: directory.path).findings()
-            let snapshots = SnapshotHealth.findings(try cluster.workers(map))
-            try notify(of: observe(map, views, reports, shared: losses + snapshots), helpedBy: others, calls)
+            try notify(of: observe(map, reports), helpedBy: others, calls)
         }
         guard !copies.isEmpty || store.state.digest != poll.digest else { return }
         _ = try calls.ask(all: map.nodes, AlertCalls.merge, store.state)
     }
 
-    private func observe(
-        _ map: ClusterMap, _ views: [NodeView], _ reports: [AlertCalls.Report?], shared: [Finding]
-    ) -> Observation {
-        let cluster = ClusterHealth(map: map, nodes: views, data: directory.path)
+    private func observe(_ map: ClusterMap, _ reports: [AlertCalls.Report?]) -> Observation {
         var observation = Observation()
-        observation.add(cluster.sharedFindings + shared + store.state.findings, from: .init(part: .cluster))
-        observation.add(replication.latest(), from: .init(part: .replication))
-        for (view, report) in zip(views, reports) {
-            observation.add(
-                cluster.findings(of: view), from: .init(part: .store, node: view.node.name),
-                isComplete: view.status != nil && view.standing != nil)
-            observation.add(report, of: view.node.name)
+        for results in health.requested.results(of: [.cluster], .recent).own.values {
+            observation.add(cluster: results, nodes: map.nodes.map(\.name))
         }
+        for (node, report) in zip(map.nodes, reports) { observation.add(report, of: node.name) }
         // Without their database, the services' checks find nothing.
         let services = zip(map.nodes, reports).filter { node, report in
             !node.isAgentOnly && (node.hasCloudPort || report?.isCloudReady != nil)

@@ -7,11 +7,8 @@ struct Observation {
     /// Sources that could not be examined fully. The absence of their alerts means nothing.
     private var unknown: Set<Alert.Source> = []
 
-    /// The cloud's checks that are about the node that reports them. All nodes report the others alike.
-    private static let hostCheckPrefixes = [
-        "balancer-", "cloud-failed", "control-engine", "daemon-", "export-", "flavor-", "guests-", "hypervisor-",
-        "kvm-", "libvirt-", "link-", "openvswitch-", "ovn-controller-", "ovn-northd-", "tunnel-", "uplink-", "worker-",
-    ]
+    /// The findings of a node whose devices could not be examined.
+    private static let absenceChecks = ["node-unreachable", "node-outdated", "wrong-node"]
 
     /// - Parameter findings: `nil` if they are not known.
     mutating func add(_ findings: [Finding]?, from source: Alert.Source, isComplete: Bool = true) {
@@ -21,18 +18,27 @@ struct Observation {
         }
     }
 
-    mutating func add(_ result: BackgroundCheck.Result?, from source: Alert.Source) {
-        add(result?.findings, from: source, isComplete: result?.isComplete == true)
+    /// Adds what the checks of the whole cluster have found.
+    mutating func add(cluster results: CheckResults, nodes: [String]) {
+        let byNode = Dictionary(grouping: results.findings, by: \.node)
+        add(byNode[nil] ?? [], from: .init(part: .cluster), isComplete: results.isComplete)
+        add([], from: .init(part: .replication), isComplete: results.isComplete)
+        for node in nodes {
+            let findings = byNode[node] ?? []
+            let isAbsent = findings.contains { Self.absenceChecks.contains($0.check) }
+            add(findings, from: .init(part: .store, node: node), isComplete: results.isComplete && !isAbsent)
+        }
     }
 
     /// - Parameter report: `nil` if the node has not responded.
     mutating func add(_ report: AlertCalls.Report?, of node: String) {
-        func isOfHost(_ finding: Finding) -> Bool { Self.hostCheckPrefixes.contains(where: finding.check.hasPrefix) }
-        add(report?.machine, from: .init(part: .machine, node: node))
         add(
-            report?.cloud.filter(isOfHost), from: .init(part: .host, node: node),
+            report?.machine?.findings, from: .init(part: .machine, node: node),
+            isComplete: report?.machine?.isComplete == true)
+        add(
+            report?.cloud.filter(\.isAboutHost), from: .init(part: .host, node: node),
             isComplete: report?.isCloudReady != false)
-        for finding in report?.cloud ?? [] where !isOfHost(finding) {
+        for finding in report?.cloud ?? [] where !finding.isAboutHost {
             for var alert in Alert.all(of: finding, from: .init(part: .cloud)) {
                 if alerts[alert.key].map({ $0.witness == node }) ?? true { alert.witness = node }
                 alerts[alert.key] = alert

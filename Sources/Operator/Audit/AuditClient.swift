@@ -1,7 +1,7 @@
 package import ClusterMap
 import Diagnostics
 package import LocalNode
-package import Monitoring
+import Monitoring
 import RemoteCalls
 
 /// Asks the nodes about their parts of the audit log. Blocks.
@@ -26,10 +26,5 @@ package struct AuditClient {
             if let failure { warnings.append("The newest records of \(node.name) may be missing: \(failure).") }
         }
         return (heads, warnings)
-    }
-
-    /// Nodes that do not respond are reported by other checks.
-    package func findings(of nodes: [MapNode]) throws -> [Finding] {
-        try calls.ask(all: nodes, AuditService.findingsCall, Nothing()).flatMap { (try? $0.get()) ?? [] }
     }
 }

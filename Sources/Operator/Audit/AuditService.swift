@@ -42,7 +42,8 @@ package final class AuditService: Sendable {
     }
 
     static let flushCall = NodeCall<Nothing, Flushed>("audit.flush", timeout: .seconds(15))
-    static let findingsCall = NodeCall<Nothing, [Finding]>("audit.findings", timeout: .seconds(3))
+    /// For `doctor` of version 1.0.
+    private static let findingsCall = NodeCall<Nothing, [Finding]>("audit.findings", timeout: .seconds(3))
 
     private static let minute: UInt64 = 60_000_000_000
     /// How long records are collected for a batch.

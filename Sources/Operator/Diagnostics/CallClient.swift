@@ -42,21 +42,30 @@ package struct CallClient {
         throws
         -> [Result<Response, any Error>]
     {
-        let message = StorageRequest.nodeCall(ByteBuffer(bytes: try envelope.seal(call.message(request))))
-        let replies = nodes.map {
-            client.begin(message, to: $0, timeout: TimeAmount(call.timeout))
-        }
-        return zip(nodes, replies).map { node, reply in
-            Result {
-                guard case .nodeCall(let sealed) = try reply.wait(),
-                    let response: CallResponse = envelope.open(Array(sealed.readableBytesView))
-                else {
-                    return try call.read(
-                        CallResponse(outage: "\(node.name) does not respond"))
-                }
-                return try call.read(response)
-            }
-        }
+        let message = try seal(call.message(request))
+        let replies = nodes.map { client.begin(message, to: $0, timeout: TimeAmount(call.timeout)) }
+        return zip(nodes, replies).map { node, reply in Result { try call.read(open(reply, from: node.name)) } }
+    }
+
+    /// Asks the node on this machine, and returns a function that waits for its response.
+    package func begin<Request, Response>(_ call: NodeCall<Request, Response>, _ request: Request, at node: NodeFile)
+        throws -> () throws -> Response
+    {
+        let reply = client.begin(
+            try seal(call.message(request)), host: node.host, port: node.storagePort, timeout: TimeAmount(call.timeout),
+            isPatient: true)
+        return { try call.read(open(reply, from: "the node")) }
+    }
+
+    private func seal(_ request: CallRequest) throws -> StorageRequest {
+        .nodeCall(ByteBuffer(bytes: try envelope.seal(request)))
+    }
+
+    private func open(_ reply: EventLoopFuture<StorageReply>, from name: String) throws -> CallResponse {
+        guard case .nodeCall(let sealed) = try reply.wait(),
+            let response: CallResponse = envelope.open(Array(sealed.readableBytesView))
+        else { return CallResponse(outage: "\(name) does not respond") }
+        return response
     }
 
     /// Asks the nodes in turn until one is able to respond.
@@ -71,18 +80,5 @@ package struct CallClient {
             }
         }
         throw CommandError(reason)
-    }
-
-    /// The problems of the other nodes that are not among `known`.
-    package func problems(of nodes: [MapNode], besides known: [Finding]) throws -> [Finding] {
-        let known = known.filter(\.isProblem)
-        var seen = Set(known.map(\.message))
-        return try zip(nodes, ask(all: nodes, NodeHealth.call, Nothing())).flatMap { node, result in
-            ((try? result.get().report.findings) ?? []).filter {
-                $0.isProblem && !known.map(\.check).contains($0.check)
-            }
-            .filter { seen.insert($0.message).inserted }
-            .map { Finding.problem($0.check, "On \(node.name): \($0.message)", fix: $0.fix) }
-        }
     }
 }

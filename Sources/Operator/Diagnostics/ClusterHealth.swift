@@ -22,12 +22,14 @@ package struct ClusterHealth {
         self.data = data
     }
 
-    package var findings: [Finding] { nodes.flatMap(findings(of:)) + sharedFindings }
-
-    /// Those that belong to no single node.
-    package var sharedFindings: [Finding] { clockFindings + replicaFindings + replicaNotes + layoutFindings }
-
-    package func findings(of view: NodeView) -> [Finding] { nodeFindings(view) + deviceFindings(view) }
+    package var findings: [Finding] {
+        let ofNodes = nodes.flatMap { view in
+            // The commands for a node's devices run on that node.
+            let there = ClusterHealth(map: map, nodes: nodes, data: view.data)
+            return (nodeFindings(view) + there.deviceFindings(view)).map { $0.on(view.node.name) }
+        }
+        return ofNodes + clockFindings + replicaFindings + replicaNotes + layoutFindings
+    }
 
     private func command(_ words: String) -> String { "`ringfort \(words) --data \(Quoting.shell(data))`" }
 
@@ -208,7 +210,7 @@ package struct ClusterHealth {
     }
 
     /// Policies and listings that have one replica, or fewer than they are to have.
-    package var replicaNotes: [Finding] {
+    private var replicaNotes: [Finding] {
         map.policies.indices.compactMap { replicaNote(ofPolicy: $0) } + listingFindings
     }
 

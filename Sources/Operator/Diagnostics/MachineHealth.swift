@@ -25,14 +25,12 @@ package struct MachineHealth {
         self.process = process
     }
 
-    /// - Parameters:
-    ///   - devices: the node's devices, if the cluster map could be read.
-    ///   - asksDisks: whether a caller who is root runs `smartctl`, instead of only reading its last reports.
-    package func findings(member: MemberFile?, devices: [MapDevice]?, asksDisks: Bool = false) -> [Finding] {
+    /// - Parameter devices: the node's devices, if the cluster map could be read.
+    package func findings(member: MemberFile?, devices: [MapDevice]?) -> [Finding] {
         let roots = [directory.path] + (devices ?? []).map(\.path).filter { $0.hasPrefix("/") }
         let space = DiskSpace(at: directory.path).flatMap { Self.finding(for: $0, at: directory.path) }
         return ownership(of: roots) + [space, openFiles, certificate(member), twoInstallations].compactMap { $0 }
-            + disks(devices) + diskHealth(devices ?? [], asksDisks: asksDisks && getuid() == 0)
+            + disks(devices) + diskHealth(devices ?? [])
     }
 
     static func finding(for space: DiskSpace, at path: String) -> Finding? {
@@ -51,7 +49,7 @@ package struct MachineHealth {
             fix: space.isReadOnly ? "Check `dmesg`, repair or enlarge the file system, and restart the node." : fix)
     }
 
-    private func diskHealth(_ devices: [MapDevice], asksDisks: Bool) -> [Finding] {
+    private func diskHealth(_ devices: [MapDevice]) -> [Finding] {
         let places =
             [("the data directory", directory.path)]
             + devices.map { ("device \($0.name)", directory.resolved($0.path)) }
@@ -59,15 +57,7 @@ package struct MachineHealth {
         for (name, path) in places {
             for disk in smart.topology.disks(holding: path) { users[disk, default: []].append(name) }
         }
-        guard users.keys.contains(where: smart.hasSmart) else { return [] }
-        let asked = asksDisks ? try? FileOwner.asCaller { smart.findings(for: users, asksDisks: true) } : nil
-        let findings = asked ?? smart.findings(for: users, asksDisks: false)
-        guard process != nil, !smart.isCurrent, SmartRecords.isInstalled else { return findings }
-        let unwatched = Finding.note(
-            "disk-health-unwatched",
-            "smartctl is installed, but the node has no recent reports, so alerts miss a failing disk.",
-            fix: "Run `systemctl start ringfort-smart.timer`, or `ringfort device record-health` as root every hour.")
-        return findings + [unwatched]
+        return smart.findings(for: users, isInstalled: SmartRecords.isInstalled)
     }
 
     private func ownership(of roots: [String]) -> [Finding] {

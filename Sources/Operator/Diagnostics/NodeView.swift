@@ -27,6 +27,9 @@ package struct NodeView {
     /// It runs a release before 1.0, and so reports nothing else.
     package var isOutdated = false
 
+    /// Its data directory, for advice about commands that run there. `Survey` sets it if the node says.
+    package var data = "DIR"
+
     package var programText: String { program?.text ?? (isOutdated ? "a release before 1.0" : "-") }
 
     package var hasWrongClock: Bool { abs(offset) > MapService.tolerableSkew }

@@ -19,16 +19,6 @@ package enum ReplicationHealth {
         }
     }
 
-    package static func findings(map: ClusterMap, data: String) -> [Finding] {
-        do { return try examine(map: map, data: data) } catch {
-            return [
-                .problem(
-                    "replication-unknown", "The state of bucket replication cannot be read: \(error).",
-                    fix: "Fix the other problems first.")
-            ]
-        }
-    }
-
     private static func lostKey(in report: ReplicationReport) -> Finding? {
         guard report.lacksKey else { return nil }
         return .note(

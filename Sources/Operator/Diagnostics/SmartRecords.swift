@@ -33,7 +33,9 @@ package struct SmartRecords: Sendable {
     }
 
     /// Asks all disks, and records their reports. A disk that sleeps keeps its last one. Needs root, and blocks.
-    package func refresh() throws {
+    ///
+    /// - Parameter isRegular: false for a single look, which does not show that the disks are being watched.
+    package func refresh(isRegular: Bool = true) throws {
         let disks = topology.allDisks.filter(hasSmart)
         let outputs = ask(disks)
         if mkdir(directory, 0o755) == 0 { chmod(directory, 0o755) }
@@ -45,7 +47,7 @@ package struct SmartRecords: Sendable {
         where name.hasSuffix(".json") && !present.contains("\(directory)/\(name)") {
             unlink("\(directory)/\(name)")
         }
-        try AtomicFile.write([], to: stamp)
+        if isRegular { try AtomicFile.write([], to: stamp) }
     }
 
     /// Lets a node that runs as root do without the timer. A failure leaves the records out of date, which is a finding.
@@ -53,20 +55,33 @@ package struct SmartRecords: Sendable {
         if geteuid() == 0, age > Self.interval + Self.interval / 4, Self.isInstalled { try? refresh() }
     }
 
-    /// - Parameters:
-    ///   - users: what is on each disk.
-    ///   - asksDisks: whether to run `smartctl` too, instead of only reading the records.
-    func findings(for users: [WholeDisk: [String]], asksDisks: Bool) -> [Finding] {
+    /// Judges the disks by their records, and names those without one. Virtual disks have no health data.
+    ///
+    /// - Parameter users: what is on each disk.
+    func findings(for users: [WholeDisk: [String]], isInstalled: Bool) -> [Finding] {
         let disks = users.keys.filter(hasSmart).sorted { $0.name < $1.name }
-        let outputs = asksDisks ? ask(disks) : [:]
-        return disks.compactMap { disk in
-            let output = outputs[disk.name] ?? SystemFiles.machine.read(file(of: disk))
-            return output.flatMap { SmartReport($0) }?.finding(disk: disk.name, users: users[disk] ?? [])
+        guard !disks.isEmpty else { return [] }
+        let reports = disks.map { disk in SystemFiles.machine.read(file(of: disk)).flatMap { SmartReport($0) } }
+        let findings = zip(disks, reports).compactMap { $1?.finding(disk: $0.name, users: users[$0] ?? []) }
+        let timer = "`systemctl start ringfort-smart.timer`, or `ringfort device record-health` as root every hour"
+        guard isCurrent else {
+            let unwatched = Finding.note(
+                "disk-health-unwatched",
+                "The disks' own health is not watched, so a failing disk goes unnoticed: "
+                    + (isInstalled ? "the node has no recent reports of smartctl." : "smartctl is not installed."),
+                fix: isInstalled ? "Run \(timer)." : "Install smartmontools. Then run \(timer).")
+            return findings + [unwatched]
         }
+        let silent = zip(disks, reports).filter { $1 == nil }.map { "/dev/\($0.0.name)" }
+        guard let first = silent.first else { return findings }
+        let unknown = Finding.note(
+            "disk-health-unknown", "smartctl has no verdict on \(Finding.list(silent)).",
+            fix: "`smartctl -H \(first)` gives the reason. Watch a disk behind a RAID controller with its own tools.")
+        return findings + [unknown]
     }
 
     /// The paths of an NVMe disk with several are hidden.
-    func hasSmart(_ disk: WholeDisk) -> Bool {
+    private func hasSmart(_ disk: WholeDisk) -> Bool {
         !disk.isVirtual && (disk.name.hasPrefix("sd") || disk.name.hasPrefix("nvme")) && fact("hidden", of: disk) != "1"
     }
 

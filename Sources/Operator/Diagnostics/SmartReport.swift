@@ -33,7 +33,8 @@ struct SmartReport {
     ///   - disk: the kernel's name.
     ///   - users: what is on it, such as `device d1`.
     func finding(disk: String, users: [String]) -> Finding? {
-        let label = ["model_name", "serial_number"].compactMap { json[$0]?.string }.joined(separator: " ")
+        let label = [json["model_name"] ?? json["scsi_model_name"], json["serial_number"]].compactMap { $0?.string }
+            .joined(separator: " ")
         let subject = "The disk /dev/\(disk) (\(label.line(maxBytes: 100))) under \(Finding.list(users))"
         let details = (symptoms + defects).joined(separator: ", ").line(maxBytes: 400)
         let look = "`smartctl -x /dev/\(disk)` has the details."

@@ -23,6 +23,8 @@ package final class Gateway: Sendable {
     package let issuerKeys = IssuerKeys()
     /// Set on a node of `minio server`.
     package let minio = SharedFunction<MinIOControls>()
+    /// Whether each other node of the cluster responds, by its name.
+    package let peers = SharedFunction<@Sendable () -> [String: Bool]>()
     let storedDocuments: StoredDocumentReports
     let accessLog: AccessLog
     let audit: (any AuditSink)?

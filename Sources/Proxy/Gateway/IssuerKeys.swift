@@ -19,6 +19,8 @@ package final class IssuerKeys: Sendable {
         /// Seconds since 1970 of the last success, and of the last attempt.
         var fetched: UInt64 = 0
         var attempted: UInt64 = 0
+        /// Why the last attempt has failed.
+        var failure: String?
         /// Not empty while a fetch runs.
         var waiters: [Waiter] = []
 
@@ -61,6 +63,11 @@ package final class IssuerKeys: Sendable {
         // Without work, this starts no thread and cannot fail.
         try? fetchers.start()
         try? verifiers.start()
+    }
+
+    /// The issuers whose keys a sign-in has failed to fetch lately, each with the reason.
+    package func failures(now: UInt64) -> [String: String] {
+        state.withLock { $0.issuers }.compactMapValues { now < $0.attempted + Self.lifetimeSeconds ? $0.failure : nil }
     }
 
     /// Calls `completion` once, on any thread.
@@ -114,17 +121,20 @@ package final class IssuerKeys: Sendable {
     private func refresh(_ url: String, _ account: [UInt8], _ networks: [AddressRange], now: UInt64, _ logger: Logger) {
         let start = ContinuousClock.now
         var fetched: [JSONWebKey]?
+        var failure: String?
         do { fetched = try fetch(url, networks, deadline: start + Self.timeout) } catch {
+            failure = "\(error)"
             logger.warning(
                 "Failed to fetch the keys of an OpenID Connect provider",
                 metadata: ["issuer": "\(url)", "reason": "\(error)"])
         }
         let end = now + UInt64(clamping: start.duration(to: .now).components.seconds)
-        let (keys, waiters) = state.withLock { [fetched] state in
+        let (keys, waiters) = state.withLock { [fetched, failure] state in
             var issuer = state.issuers[url] ?? Issuer()
             let waiters = issuer.waiters
             issuer.waiters = []
             issuer.attempted = end
+            issuer.failure = failure
             if let fetched { (issuer.keys, issuer.fetched) = (fetched, end) }
             state.issuers[url] = issuer
             state.fetchesByAccount[account] = state.fetchesByAccount[account].flatMap { $0 > 1 ? $0 - 1 : nil }

@@ -346,7 +346,7 @@ final class ContainerWalk: @unchecked Sendable {
     }
 
     private func reportProblem() {
-        if let problem { control.note(error: problem.text) } else if hadProblem { control.noteRecovery() }
+        if let problem { control.note(error: problem.text, cause: nil) } else if hadProblem { control.noteRecovery() }
         hadProblem = problem.take() != nil
     }
 }

@@ -163,7 +163,7 @@ class RoleTests(JoinTestCase):
         self.assertNotIn("stopped", self.workers(storage).values())
         status = self.nodes[0].status()
         self.assertEqual(len(status["devices"]), 5)
-        self.assertIn(f"device store/{disk.name}", " ".join(status["warnings"]))
+        self.assertIn(f"Device store/{disk.name}", " ".join(status["warnings"]))
         storage.stop()
         disk.unlink()
         away.rename(disk)

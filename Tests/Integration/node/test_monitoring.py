@@ -235,8 +235,6 @@ class AlertTests(unittest.TestCase):
 
         used = set(re.findall(r"\b(?:ringfort|process)_\w+", RULES.read_text() + DASHBOARD.read_text()))
         used = {name for name in used if not re.fullmatch(CLOUD_METRICS, name)}
-        # It has a series for each remote; test_s3_remote_faults.py checks it.
-        used.remove("ringfort_replication_failed_keys")
         self.assertGreater(len(used), 15)
         eventually(lambda: used <= {series.split("{")[0] for series in scrape()}, f"all of {sorted(used)} are exported")
         metrics = scrape()

@@ -104,7 +104,7 @@ class RollingUpgradeTests(unittest.TestCase):
         self.replace(members[0], BINARY, empties=True)
         mixed = self.cluster.status()
         self.assertEqual([node["program"]["version"] for node in mixed["nodes"]].count("1.0.0"), NODES - 1)
-        self.assertTrue(any("run different programs" in warning for warning in mixed["warnings"]), mixed)
+        self.assertTrue(any("run different versions" in warning for warning in mixed["warnings"]), mixed)
         for member in members[1:]:
             self.replace(member, BINARY)
         status = self.cluster.status()

@@ -61,8 +61,15 @@ package final class MetricsRegistry: Sendable {
     package func gauges(
         _ name: String, _ help: String, by label: String, read: @escaping @Sendable () -> [String: Double]
     ) throws(MetricsError) {
-        guard MetricName.isValidLabel(label) else { throw .invalidLabel(label) }
-        try add(name, help, .gauge, [], .readings(label: label, read))
+        try gauges(name, help, byEach: [label]) { Dictionary(uniqueKeysWithValues: read().map { ([$0], $1) }) }
+    }
+
+    /// The same with several labels. The keys that `read` returns have a value for each.
+    package func gauges(
+        _ name: String, _ help: String, byEach labels: [String], read: @escaping @Sendable () -> [[String]: Double]
+    ) throws(MetricsError) {
+        for label in labels where !MetricName.isValidLabel(label) { throw .invalidLabel(label) }
+        try add(name, help, .gauge, [], .readings(labels: labels, read))
     }
 
     /// Adds a histogram; `bounds` are inclusive upper bounds in the unit that is observed.
@@ -78,12 +85,14 @@ package final class MetricsRegistry: Sendable {
         return histogram
     }
 
-    /// All series in the Prometheus text format 0.0.4, families in the order of their names.
-    package func render() -> [UInt8] {
+    /// The series in the Prometheus text format 0.0.4, families in the order of their names.
+    ///
+    /// - Parameter prefixes: of the names of the families to read.
+    package func render(prefixes: [String] = [""]) -> [UInt8] {
         // Callbacks run outside the lock: they may take locks of their own.
         let families = families.withLock { $0.values.sorted { $0.name < $1.name } }
         var text = PrometheusText()
-        for family in families { text.append(family) }
+        for family in families where prefixes.contains(where: family.name.hasPrefix) { text.append(family) }
         return text.bytes
     }
 
@@ -131,7 +140,7 @@ struct MetricSeries: Sendable {
 
 enum MetricSource: Sendable {
     case reading(@Sendable () -> Double)
-    case readings(label: String, @Sendable () -> [String: Double])
+    case readings(labels: [String], @Sendable () -> [[String]: Double])
     case histogram(Histogram)
 }
 

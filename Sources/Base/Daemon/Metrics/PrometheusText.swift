@@ -11,9 +11,9 @@ struct PrometheusText {
         for series in family.series {
             switch series.source {
             case .reading(let read): line("\(family.name)\(Self.braced(series.labels)) \(Self.number(read()))")
-            case .readings(let label, let read):
-                for (key, value) in read().sorted(by: { $0.key < $1.key }) {
-                    line("\(family.name){\(Self.labels([(label, key)]))} \(Self.number(value))")
+            case .readings(let labels, let read):
+                for (key, value) in read().sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+                    line("\(family.name){\(Self.labels(Array(zip(labels, key))))} \(Self.number(value))")
                 }
             case .histogram(let histogram): append(histogram, family.name, series.labels)
             }

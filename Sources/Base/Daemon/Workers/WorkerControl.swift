@@ -51,6 +51,14 @@ package final class WorkerControl: Sendable {
         }
     }
 
+    /// The latest cause, if its passes have failed one after another for so long.
+    package func failure(lasting time: Duration) -> String? {
+        progress.withLock { $0.faults.cause(lasting: UInt64(time / .nanoseconds(1))) }
+    }
+
+    /// The reasons by name; see `note(outageOf:reason:)`.
+    package var outages: [String: String] { progress.withLock { $0.faults.outages } }
+
     package var settings: WorkerSettings { progress.withLock { $0.settings } }
 
     /// Takes effect at the worker's next step. A worker that rests between two passes begins the next one.
@@ -158,15 +166,33 @@ package final class WorkerControl: Sendable {
         progress.withLock { $0.activity = String(activity.prefix(Self.maximumText)) }
     }
 
-    package func note(error: String) {
-        progress.withLock { $0.note(error: String(error.prefix(Self.maximumText))) }
+    /// Errors in one pass after another become the finding `worker-failing`.
+    package func note(error: String) { note(error: error, cause: error) }
+
+    /// - Parameter cause: for that finding; `nil` if another check reports this error.
+    package func note(error: String, cause: String?) {
+        let now = clock.nanoseconds
+        progress.withLock { progress in
+            progress.note(error: String(error.prefix(Self.maximumText)))
+            if let cause { progress.faults.note(cause, now: now) }
+        }
+    }
+
+    /// Something outside the cluster fails. That holds until the end of a pass that does not note it.
+    package func note(outageOf name: String, reason: String) {
+        progress.withLock { $0.faults.note(outageOf: name, reason: reason) }
     }
 
     /// The pass leaves work for a later one. That is no error, but it fails the pass for those who wait for it.
     package func note(unfinished reason: String) { progress.withLock { $0.passes.note(problem: reason) } }
 
     /// The last error is over.
-    package func noteRecovery() { progress.withLock { $0.lastError = "" } }
+    package func noteRecovery() {
+        progress.withLock { progress in
+            progress.lastError = ""
+            progress.faults.recover()
+        }
+    }
 
     /// For a worker that does not wait in `rest`: `observer` is called after each change by an operator.
     package func onChange(_ observer: @escaping @Sendable () -> Void) { self.observer.value = observer }

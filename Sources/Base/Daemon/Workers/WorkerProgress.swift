@@ -31,6 +31,7 @@ struct WorkerProgress: Sendable {
     /// Changes by the operator up to the end of the last pass: those do not begin another one.
     var changesSeen: UInt64 = 0
     var passes = PassLedger()
+    var faults = WorkerFaults()
     private var meter = RateMeter()
     /// Before it nothing more may be done.
     private var due: UInt64 = 0
@@ -55,6 +56,7 @@ struct WorkerProgress: Sendable {
     mutating func endPass(at time: Int64) {
         isInPass = false
         passes.end()
+        faults.endPass()
         total = done
         activity = ""
         lastPass = time

@@ -124,7 +124,8 @@ package final class WorkerRegistry: Sendable {
         }
     }
 
-    private var all: [WorkerControl] {
+    /// In the order of their names.
+    package var all: [WorkerControl] {
         state.withLock { $0.workers.values.sorted { $0.name < $1.name } }
     }
 }

@@ -1,13 +1,10 @@
-import Access
-import Alerts
 import ArgumentParser
-import AuditLog
 import ClusterMap
 import Daemon
 import Diagnostics
+import Glibc
 import JSON
 import Monitoring
-import Ring
 
 /// `ringfort doctor`: what is wrong with a store, and how to fix it.
 struct DoctorCommand: ParsableCommand {
@@ -15,12 +12,10 @@ struct DoctorCommand: ParsableCommand {
         commandName: "doctor",
         abstract: "Find problems in the cluster and on this machine, and print how to fix them.",
         discussion: """
-            For the whole cluster, it checks for unreachable nodes, missing, failed and full devices, partitions with \
-            too few replicas, damaged objects without an intact replica, lost listings, and clock skew. From every \
-            node, it collects the problems of the OpenStack services: their database, broker, workers and operations, \
-            the virtual IP, the compute hosts, OVN and libvirt. On this machine, it also checks file ownership, the \
-            open-file limit, the TLS certificate, the space for the data directory, unused disks and, with smartctl, \
-            failing ones. It changes nothing. Through a login, "this machine" is the node that responds.
+            It runs all health checks now: those of nodes, devices, replicas, listings and clocks, of every background \
+            worker and outside connection, and of each node's machine and disks. It adds the latest results of the \
+            OpenStack services' checks. `status`, the dashboard, alerts and Prometheus show the same findings. It \
+            changes nothing. Without a running node, it checks only this machine.
 
             The exit code is 1 if there is a problem, and 0 if there are only notes or nothing to report.
 
@@ -44,16 +39,15 @@ struct Diagnose: AdminRequest {
     }
 }
 
-/// Runs all checks, from one node.
+/// Has a node run all checks, or runs those of the machine if there is no node to ask.
 private struct Diagnosis {
     let options: RunningStoreOptions
 
     func report(namingNode: Bool) throws -> AdminReport {
-        var cloud = HealthReport()
-        let findings = try examine(&cloud)
-        let problems = findings.filter(\.isProblem)
+        let health = try examine()
+        let (findings, problems) = (health.findings, health.findings.filter(\.isProblem))
         let document = JSONValue(fields: ["healthy": problems.isEmpty, "findings": findings])
-        var report = AdminReport(document.with(cloud.readinessMembers), hasProblems: !problems.isEmpty)
+        var report = AdminReport(document.with(health.readinessMembers), hasProblems: !problems.isEmpty)
         for finding in problems + findings.filter({ !$0.isProblem }) {
             report.add("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)\n")
         }
@@ -67,75 +61,32 @@ private struct Diagnosis {
         return report
     }
 
-    private func examine(_ cloud: inout HealthReport) throws -> [Finding] {
+    private func examine() throws -> HealthReport {
         let directory = ClusterDirectory(options.data)
-        let identity = try directory.open()
+        let checks = StoreChecks(directory, identity: try directory.open())
+        // Only root may ask the disks. A failure leaves their records as they are, and the checks judge those.
+        if getuid() == 0, SmartRecords.isInstalled {
+            try? FileOwner.asCaller { try SmartRecords.system.refresh(isRegular: false) }
+        }
         let process = DirectoryLock.holder(of: directory.path)
-        let start = "`ringfort up --data \(Quoting.shell(directory.path))`"
-        var findings: [Finding] = []
-        var member: MemberFile?
-        var map: ClusterMap?
-        do {
-            member = try MemberFile.open(directory)
-            map = try directory.storedMap()
-            if process != nil {
-                findings += try examineCluster()
-                cloud = try HealthFile(directory).read(of: NodeFile.read(from: directory))
-                findings += cloud.findings
-                findings += try examineOthers(than: member?.node, besides: findings)
-            }
-        } catch {
-            findings.append(
-                .problem(
+        var obstacle = Finding.problem(
+            "not-running", "No node is running on \(directory.path), so the cluster was not checked.",
+            fix: "Run `systemctl start ringfort`, or `ringfort up --data \(Quoting.shell(directory.path))`.")
+        if process != nil {
+            do {
+                return try options.ask { client in
+                    // It fails soon if the node hangs.
+                    _ = try client.map()
+                    return try HealthService.request(.fresh, from: client, in: directory)()
+                }
+            } catch {
+                obstacle = .problem(
                     "node-unusable", "This node cannot be queried: \(error).",
-                    fix: "Fix the other problems, then read `journalctl -u ringfort`."))
+                    fix: "Fix the other problems, then read `journalctl -u ringfort`.")
+            }
         }
-        if process == nil {
-            findings.append(
-                .problem(
-                    "not-running", "No node is running on \(directory.path), so the cluster was not checked.",
-                    fix: "Run `systemctl start ringfort`, or \(start)."))
-        }
-        let devices = member.flatMap { map?.devices(of: $0.node) }
-        return findings + AlertFile(directory, identity).findings + TakeoverHealth.findings(in: directory)
-            + MachineHealth(directory: directory, process: process)
-            .findings(member: member, devices: devices, asksDisks: true)
-    }
-
-    private func examineOthers(than own: String?, besides known: [Finding]) throws -> [Finding] {
-        try options.ask { client in
-            let others = try client.map().nodes.filter { $0.id != own && $0.hasCloudPort }
-            return try CallClient(client.client, in: ClusterDirectory(options.data)).problems(
-                of: others, besides: known)
-        }
-    }
-
-    private func examineCluster() throws -> [Finding] {
-        try options.ask { client in
-            let map = try client.map()
-            let nodes = try NodeView.all(map, client)
-            let directory = ClusterDirectory(options.data)
-            let users = try? directory.users(directory.open()).load()
-            let workers = try client.workers(map)
-            let reports = try NodeDiagnosis.ask(nodes, CallClient(client.client, in: directory))
-            var diagnoses = NodeDiagnosis.findings(reports, of: nodes)
-            diagnoses += OpenDefaults(map: map, data: options.data).findings(users: users, nodes: reports)
-            diagnoses += try StateReport.findings(
-                of: nodes, CallClient(client.client, in: directory), data: options.data)
-            diagnoses += UnfinishedTransfers.findings(data: options.data)
-            let ofWorkers = [
-                DeniedRules.findings, UnprotectedLocks.findings, SlashKeys.findings, SnapshotHealth.findings,
-                PausedRepair.findings,
-            ]
-            .flatMap { $0(workers) }
-            return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings + diagnoses
-                + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
-                + ListingHealth.findings(map: map, nodes: nodes, data: options.data)
-                + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
-                + UnknownPolicies(map: map, client: client).findings(nodes: nodes)
-                + ReplicationHealth.findings(map: map, data: options.data)
-                + ofWorkers
-                + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
-        }
+        var report = HealthReport()
+        report.findings = [obstacle] + checks.ofMachine(process: process).flatMap { $0.run().findings }
+        return report
     }
 }

@@ -12,10 +12,11 @@ enum ListingHealth {
     private static let timeLimit = Duration.seconds(20)
     private static let maxBuckets = 100
 
-    /// Checks nothing while a device is unavailable or backfilling, which has a finding of its own.
     static func findings(map: ClusterMap, nodes: [NodeView], data: String) throws -> [Finding] {
         let ready = nodes.flatMap { $0.status?.devices ?? [] }.count { $0.isWorking && $0.behindPartitions == 0 }
-        guard ready >= map.devices.count else { return [] }
+        guard ready >= map.devices.count else {
+            throw HealthCheck.Skipped(because: "a device is unavailable or backfilling")
+        }
         func command(_ argument: String) -> String {
             "`ringfort bucket repair \(argument) --data \(Quoting.shell(data))`"
         }

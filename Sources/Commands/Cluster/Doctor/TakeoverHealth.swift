@@ -1,10 +1,10 @@
-package import LocalNode
+import LocalNode
 import Login
-package import Monitoring
+import Monitoring
 
 /// What `ringfort doctor` says about the data that MinIO has left on the drives of `minio server`.
-package enum TakeoverHealth {
-    package static func findings(in directory: ClusterDirectory) -> [Finding] {
+enum TakeoverHealth {
+    static func findings(in directory: ClusterDirectory) -> [Finding] {
         do { return try TakeoverRecord.read(in: directory).map { findings($0, in: directory) } ?? [] } catch {
             let fix = "Restart the node, which takes the copy on another drive."
             return [.problem("minio-record-unreadable", "\(error).", fix: fix)]

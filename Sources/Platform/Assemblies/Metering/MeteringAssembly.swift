@@ -97,9 +97,10 @@ package final class MeteringAssembly: ServiceAssembly {
         } stop: {
             $0.close()
         }
-        try parts.startTasks("request reports") {
+        let tasks = try parts.startTasks("request reports") {
             try reporter.chores(everySeconds: requestInterval).start(logger: process.logger)
         }
+        member.add(tasks.map(\.control))
     }
 
     package func projectsWithBuckets() throws -> [String] { try metering.projectsWithBuckets() }

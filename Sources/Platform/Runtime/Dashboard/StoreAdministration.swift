@@ -13,7 +13,7 @@ package final class StoreAdministration: ServiceAssembly {
     package static let name = "store"
 
     package let catalog: [ServiceEndpoint] = []
-    package let tasks: [PeriodicTask] = []
+    package let tasks: [PeriodicTask]
     package let holdings = ProjectHoldings([])
     let context: ServiceContext
     private let traffic: TrafficHistory
@@ -36,9 +36,9 @@ package final class StoreAdministration: ServiceAssembly {
             context, threads: try parts.start("audit searches", pool: WorkerPool(named: "audit search", threads: 2)))
         commands = try AdminRoutes(context, parts: parts)
         let sampler = Chore("traffic", everySeconds: TrafficHistory.interval) { [registry = context.proxy.registry] _ in
-            traffic.add(metrics: registry.render())
+            traffic.add(metrics: registry.render(prefixes: ["ringfort_http_", "ringfort_device_"]))
         }
-        try parts.startTasks { try [sampler].start(logger: context.logger) }
+        tasks = try parts.startTasks { try [sampler].start(logger: context.logger) }
     }
 
     package var services: [Service] {
@@ -84,15 +84,7 @@ package final class StoreAdministration: ServiceAssembly {
     func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
         let directory = context.directory
         let nodes = try NodeView.all(map, client)
-        let ofState =
-            try StateReport.findings(of: nodes, CallClient(client.client, in: directory), data: directory.path)
-            + TakeoverHealth.findings(in: directory)
-        let findings =
-            try ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
-            + LossHealth(client, in: directory, nodes: nodes).findings()
-            + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
-                member: MemberFile.open(directory), devices: map.devices(of: context.nodeID))
-            + ofState + context.health.report.findings
+        let health = context.health.report(.recent, on: map.node(context.nodeID)?.name)
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in
                 let report = view.status?.devices.first { Int($0.device) == device.id }
@@ -109,19 +101,17 @@ package final class StoreAdministration: ServiceAssembly {
             "usable_used_bytes": capacity.usableTotal - capacity.usableFree,
             "raw_used_bytes": capacity.rawTotal - capacity.rawFree,
         ])
-        let cloud = context.health.report
         let states = nodes.map { view in
             view.json.adding([
                 "state": view.standing == nil ? "unreachable" : view.node.stateText,
-                "maintenance": view.node.isInMaintenance, "duties": Self.duties(of: view.node, cloud),
+                "maintenance": view.node.isInMaintenance, "duties": Self.duties(of: view.node, health),
             ])
         }
         return [
-            "health": findings.contains(where: \.isProblem) ? "problem" : "healthy",
+            "health": health.findings.contains(where: \.isProblem) ? "problem" : "healthy",
             "map_version": .integer(Int(map.version)),
             "capacity": usage, "nodes": .array(states), "devices": .array(devices),
-            "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.stored)),
-            "cloud_facts": cloud.json["cloud_facts"] ?? .null,
+            "findings": health.findings.stored, "cloud_facts": health.json["cloud_facts"] ?? .null,
         ]
     }
 

@@ -89,7 +89,7 @@ package final class IdentityService: Sendable {
     package var healthChecks: [HealthCheck] {
         [
             authentication.directories.healthCheck, authentication.storeUsers.healthCheck,
-            Administrators.healthCheck(database, now: authentication.now),
+            Administrators.healthCheck(database, now: authentication.now), federation.providers.healthCheck,
         ]
     }
 

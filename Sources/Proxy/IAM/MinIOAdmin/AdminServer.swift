@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import HTTPServer
 import JSON
 import NIOCore
@@ -9,18 +10,25 @@ import StorageWire
 enum AdminServer {
     private static let maxBuckets = 10_000
 
-    /// Describes the node that responds, and the caller's account.
+    /// Describes the node that responds, the nodes that it cannot reach, and the caller's account.
     static func info(_ request: AdminRequest) async throws -> JSONValue? {
         _ = try request.gate("GetAccountSummary", or: ["ServerInfo"]).permit(on: Array("*".utf8))
         let gateway = request.proxy.gateway
+        let endpoint = String(decoding: request.proxy.head.host ?? [], as: UTF8.self)
+        let peers = gateway.peers.value?() ?? [:]
+        let network = peers.merging([endpoint: true]) { $1 }.mapValues { $0 ? "online" : "offline" }
+        let offline = peers.filter { !$0.value }.keys.sorted().map {
+            JSONValue(fields: ["state": "offline", "endpoint": $0])
+        }
         let server = JSONValue(fields: [
-            "state": "online", "endpoint": JSONValue(text: request.proxy.head.host ?? []),
+            "state": "online", "endpoint": endpoint, "network": network,
             "uptime": (NIODeadline.now() - gateway.started).nanoseconds / 1_000_000_000,
             "version": "Ringfort \(gateway.version)",
         ])
         let usage = try await usage(of: StorageAccount.name(of: request.account), request.proxy)
         return JSONValue(omittingNil: [
-            "mode": "online", "servers": [server], "buckets": usage.map { JSONValue(fields: ["count": $0.rows]) },
+            "mode": "online", "servers": [server] + offline,
+            "buckets": usage.map { JSONValue(fields: ["count": $0.rows]) },
             "objects": usage.map { JSONValue(fields: ["count": $0.count]) },
             "usage": usage.map { JSONValue(fields: ["size": $0.bytes]) },
         ])

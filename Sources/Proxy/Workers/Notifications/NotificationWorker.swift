@@ -224,7 +224,8 @@ package final class NotificationWorker: @unchecked Sendable {
         } else if let problem, name == ReplicaOrder.target {
             control.note(error: "\(bucket.path): objects wait to be copied to another bucket: \(problem)")
         } else if let problem {
-            control.note(error: "\(bucket.path): events wait for \(target): \(problem)")
+            control.note(error: "\(bucket.path): events wait for \(target): \(problem)", cause: nil)
+            control.note(outageOf: target, reason: problem)
         }
     }
 }

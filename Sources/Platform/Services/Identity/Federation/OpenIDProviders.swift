@@ -24,8 +24,8 @@ final class OpenIDProviders: Sendable {
 
     private struct State {
         var known: [String: Known] = [:]
-        /// When somebody could not be reached.
-        var failures: [String: Int64] = [:]
+        /// By issuer, the last sign-in for which it could not be read.
+        var failures: [String: (time: Int64, wantsKeys: Bool, reason: String)] = [:]
     }
 
     private let ask: WebQuestion.Ask
@@ -71,20 +71,11 @@ final class OpenIDProviders: Sendable {
         let now = now()
         // Nobody has us ask a dead server all the time.
         let failure = state.withLock { $0.failures[issuer] }
-        if let failure, now < failure + Self.pause {
+        if let failure, now < failure.time + Self.pause {
             throw Self.unreachable
         }
         do {
-            var known = Known(description: try describe(issuer), read: now)
-            if wantsKeys {
-                guard let address = known.description.keys else {
-                    throw Self.failure("The identity provider \(issuer) publishes no keys.")
-                }
-                known.keys = JSONWebKey.all(in: try document(WebQuestion(address)))
-                guard !known.keys.isEmpty else {
-                    throw Self.failure("The identity provider \(issuer) has no keys for RS256 or ES256.")
-                }
-            }
+            let known = try fetch(issuer, wantsKeys: wantsKeys)
             state.withLock { state in
                 if state.known.count >= Self.most { state.known.removeAll() }
                 state.known[issuer] = known
@@ -94,9 +85,40 @@ final class OpenIDProviders: Sendable {
         } catch {
             state.withLock { state in
                 if state.failures.count >= Self.most { state.failures.removeAll() }
-                state.failures[issuer] = now
+                state.failures[issuer] = (now, wantsKeys, Finding.reason(error))
             }
             throw error
+        }
+    }
+
+    private func fetch(_ issuer: String, wantsKeys: Bool) throws -> Known {
+        var known = Known(description: try describe(issuer), read: now())
+        guard wantsKeys else { return known }
+        guard let address = known.description.keys else {
+            throw Self.failure("The identity provider \(issuer) publishes no keys.")
+        }
+        known.keys = JSONWebKey.all(in: try document(WebQuestion(address)))
+        guard !known.keys.isEmpty else {
+            throw Self.failure("The identity provider \(issuer) has no keys for RS256 or ES256.")
+        }
+        return known
+    }
+
+    /// Reports the issuers that have failed a sign-in within the last hour, until they respond again.
+    var healthCheck: HealthCheck {
+        HealthCheck("openid-providers", every: .seconds(15)) { [self] outcome in
+            let recent = state.withLock { $0.failures }.filter { now() < $0.value.time + Self.lifetime }
+            for (issuer, failure) in recent.sorted(by: { $0.key < $1.key }) {
+                if now() >= failure.time + Self.pause, (try? fetch(issuer, wantsKeys: failure.wantsKeys)) != nil {
+                    state.withLock { $0.failures[issuer] = nil }
+                    continue
+                }
+                let unavailable = Finding.problem(
+                    "openid-unavailable", "Users cannot sign in through the identity provider \(issuer)",
+                    fix: "Check the provider, and that this node can reach it. If it has been removed, this ends an "
+                        + "hour after the last sign-in.")
+                outcome.findings.append(unavailable.because(failure.reason).about([issuer]))
+            }
         }
     }
 

@@ -1,0 +1,93 @@
+import Alerts
+package import Daemon
+import Diagnostics
+import Faults
+import JSON
+import LocalNode
+package import Monitoring
+package import RemoteCalls
+import Synchronization
+
+/// Gives the results of a node's health checks to commands, to other nodes and to Prometheus.
+package final class HealthService: Sendable {
+    /// What only one node can find.
+    struct NodeReport: StoredValue {
+        let data: String
+        let findings: [Finding]
+    }
+
+    static let nodeCall = NodeCall<Freshness, NodeReport>(
+        "health.node", timeout: Freshness.fresh.timeout(for: .node) + .seconds(3))
+    private static let clusterCall = NodeCall<Freshness, NodeHealth>(
+        "health.cluster", timeout: Freshness.fresh.timeout(for: .cluster) + .seconds(10))
+    private static let maxWaiters = 64
+
+    private let waiters = Atomic(0)
+
+    /// - Parameter name: of this node.
+    package static func serve(
+        _ health: HealthMonitor, of checks: StoreChecks, on calls: CallTable, metrics: MetricsRegistry,
+        name: @escaping @Sendable () -> String?
+    ) throws {
+        let service = HealthService()
+        service.serve(nodeCall, on: calls) {
+            NodeReport(data: checks.directory.path, findings: health.report($0, of: [.node], on: name()).findings)
+        }
+        service.serve(clusterCall, on: calls) { NodeHealth(health.report($0, on: name()), cloudPort: nil) }
+        try metrics.gauges(
+            "ringfort_health_findings", "Current findings of ringfort doctor, in the whole cluster",
+            byEach: ["check", "severity", "node"]
+        ) {
+            let series = health.report(.cached, on: name()).findings.map { finding in
+                let severity = finding.isProblem ? "problem" : finding.raisesAlert ? "warning" : "note"
+                return ([finding.check, severity, finding.node ?? ""], 1.0)
+            }
+            return Dictionary(series, uniquingKeysWith: +)
+        }
+    }
+
+    /// Each caller has a thread, so that it never waits behind calls that need the cloud's database.
+    private func serve<Response>(
+        _ call: NodeCall<Freshness, Response>, on calls: CallTable,
+        _ report: @escaping @Sendable (Freshness) -> Response
+    ) {
+        calls.serveLater(call) { [self] freshness, respond in
+            do {
+                guard waiters.add(1, ordering: .relaxed).newValue <= Self.maxWaiters else {
+                    throw Fault(503, "Too many callers wait for the health checks.")
+                }
+                try ServiceThread(named: "health") { [self] in
+                    respond(.success(report(freshness)))
+                    waiters.subtract(1, ordering: .relaxed)
+                }.detach()
+            } catch {
+                waiters.subtract(1, ordering: .relaxed)
+                respond(.failure(error))
+            }
+        }
+    }
+
+    /// Asks the running node for its report on the cluster, and returns a function that waits for it.
+    static func request(_ freshness: Freshness, from client: ClusterClient, in directory: ClusterDirectory) throws
+        -> () throws -> HealthReport
+    {
+        let identity = try directory.open()
+        let reply = try CallClient(client.client, identity: identity).begin(clusterCall, freshness, at: client.node)
+        return {
+            do { return try reply().report } catch {
+                // As when this program has been installed, and the node of version 1.0 has yet to restart.
+                let list = StoreChecks(directory, identity: identity)
+                let checks = list.ofCluster(through: client.node) + list.ofMachine(process: Int32(client.node.process))
+                var report = try HealthFile(directory).read(of: client.node)
+                for outcome in checks.filter({ freshness == .fresh || !$0.isSearch }).map({ $0.run(freshness) }) {
+                    report.findings += outcome.findings + outcome.relayed
+                }
+                let skipped = Finding.note(
+                    "check-skipped", "This node has not reported on its workers and connections",
+                    fix: "Restart it if it runs version 1.0.")
+                report.findings.append(skipped.because(Finding.reason(error)))
+                return report
+            }
+        }
+    }
+}
