@@ -89,6 +89,7 @@ bench-limits: release
 bench-audit: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Audit/bench.py $(ARGS)
+	.venv/bin/python benchmarks/Audit/deletion.py
 
 # `ringfort cp`, `sync` and `ls` beside s5cmd, and `server list`. `make bench-commands ARGS="--peers DIRECTORY"`.
 bench-commands: release

@@ -275,6 +275,10 @@ class ReportTests(OwnedBucketTestCase):
         office = {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}
         bucket.put_bucket_policy(Policy=document(allow("s3:PutObject", f"{arn}/in/*", Principal="*", Condition=office)))
         bucket.put_object(Key="logo", ACL="public-read")
+        bucket.put_bucket_acl(ACL="log-delivery-write")
+        self.iam.create_user(UserName="next-door")
+        elsewhere = document(allow("s3:*", "arn:aws:s3:::elsewhere"))
+        self.iam.put_user_policy(UserName="next-door", PolicyName="own", PolicyDocument=elsewhere)
         bucket.put_bucket_website(WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}})
 
         text = node("access", bucket.name)
@@ -286,6 +290,8 @@ class ReportTests(OwnedBucketTestCase):
             f"Credentials: {key}",
             f"group: {self.account}:group/team\n  Members: ann.",
             "website: ",
+            "service: logging.s3.amazonaws.com",
+            "next-door\n  May set up rules that act across the account's buckets: policy own, statement 1.",
         ):
             self.assertIn(line, text)
         self.assertNotIn("idle", text)

@@ -37,6 +37,9 @@ package struct AccessSurvey {
         "admin:UpdateServiceAccount",
     ]
 
+    /// Their rules act in other buckets of the account, where only a `Deny` stops them.
+    private static let bucketRules = ["s3:PutReplicationConfiguration", "s3:PutInventoryConfiguration"]
+
     /// Begins with strangers and links.
     ///
     /// - Parameters:
@@ -66,13 +69,16 @@ package struct AccessSurvey {
         let anyUser = probe(requester(.standInForAnyUser(in: users))).grants(through: [.s3, .swift])
         add(Principal(kind: "all users", name: "anybody who has signed in, unless a policy denies it", grants: anyUser))
         addLinks()
+        addServices()
         common = Set(anyUser)
     }
 
     private static func notes(on bucket: ReportedBucket) -> [String] {
         var notes = [
             "A presigned URL has at most the rights of the key that signed it. The store cannot know which exist.",
-            "Symlinks and large objects in other containers give no access: their reader needs the right here too.",
+            "Symlinks and large objects in other containers give clients no access: they need the right here too.",
+            "Replication, sync, inventories and archives of the account's other buckets can write here, or copy segments from here, "
+                + "unless a policy denies it. Run this for those buckets to see who can set them up.",
             "Whoever manages an account's users can act as any of them, and whoever has a node's data directory as anybody.",
         ]
         if !bucket.swiftEnforcesPolicies { notes.append("In this cluster, Deny statements do not bind the Swift API.") }
@@ -154,6 +160,27 @@ package struct AccessSurvey {
         }
     }
 
+    /// The parts of the store that deliver other buckets' access logs and inventories.
+    private mutating func addServices() {
+        let (head, logging) = (bucket.head, "logging.s3.amazonaws.com")
+        let list = head.item(S3Item.accessControlList).map { head.counting(AccessControlList(stored: $0)) }
+        for name in [logging, "s3.amazonaws.com"] {
+            let objects = PolicyProbe.Scope(resource: head.container + [UInt8(ascii: "/")], isPrefix: true)
+            let statement = bucket.facts.policy.flatMap { policy in
+                Self.source(ofAny: ["s3:PutObject"], on: objects.arn, by: PolicyCaller(service: name)) {
+                    policy.judge($0)
+                }
+            }
+            let isByACL = name == logging && list?.grants.contains { $0.grantee == .logDelivery } == true
+            let sources = [statement, isByACL ? "S3 ACL of the bucket" : nil].compactMap { $0 }
+            guard !sources.isEmpty else { continue }
+            let grant = AccessReport.Grant(
+                right: .write, operations: ["s3:PutObject"], prefix: "",
+                conditions: ["for the logs or inventories of the buckets that this admits"], sources: sources)
+            add(Principal(kind: "service", name: name, grants: [grant]))
+        }
+    }
+
     // MARK: The store's users
 
     /// Adds the users, keys, roles and groups of all accounts, beginning with the bucket's.
@@ -165,7 +192,7 @@ package struct AccessSurvey {
         for account in [home]
             + users.accountsWithPrincipals.subtracting([home]).sorted(by: { $0.lexicographicallyPrecedes($1) })
         {
-            var found: [(principal: Principal, manages: String?)] = []
+            var found: [(principal: Principal, detours: [String])] = []
             for entry in PrincipalKind.identities.flatMap({ users.principals($0, of: account) }) {
                 guard !isFull else { return }
                 guard mayGoOn(count) else {
@@ -177,16 +204,14 @@ package struct AccessSurvey {
             }
             // Managing an account's users opens the bucket only if it is theirs, or one of them has access.
             let hasAccess = account == home || found.contains { !common.isSuperset(of: $0.principal.grants) }
-            for (var principal, manages) in found {
-                if hasAccess, let manages {
-                    principal.notes.append("May manage or act as other users of the account: \(manages).")
-                }
-                add(principal, isNotable: hasAccess && manages != nil)
+            for (var principal, detours) in found {
+                if hasAccess { principal.notes += detours }
+                add(principal, isNotable: hasAccess && !detours.isEmpty)
             }
         }
     }
 
-    private mutating func principals(of entry: UserFile.User) -> [(principal: Principal, manages: String?)] {
+    private mutating func principals(of entry: UserFile.User) -> [(principal: Principal, detours: [String])] {
         let name = text(entry.qualifiedName)
         let requester = requester(.standIn(for: entry, in: users))
         var own = Principal(kind: entry.kind.rawValue, name: name, credentials: (sessions[name] ?? []).map(\.id))
@@ -196,12 +221,12 @@ package struct AccessSurvey {
                 through: [.s3])
             own.grants = grants.filter { $0.sources.contains { $0.hasPrefix("policy ") } }
             own.notes = ["Members: \(members.isEmpty ? "none" : members.joined(separator: ", "))."]
-            return [(own, nil)]
+            return [(own, [])]
         }
         guard entry.kind != .role else {
             own.grants = probe(requester, openKeys: ["aws:userid"]).grants(through: [.s3])
             own.notes = Self.trusted(by: entry)
-            return [(own, management(by: requester))]
+            return [(own, detours(of: requester))]
         }
         let ownProbe = probe(requester)
         own.grants = ownProbe.grants(through: [.s3, .swift])
@@ -225,7 +250,7 @@ package struct AccessSurvey {
             let grants = probe(requester, openKeys: ["aws:userid"]).grants(through: [.s3])
             others.append(Principal(kind: "named sessions", name: name, grants: grants, notes: own.notes))
         }
-        return [(own, management(by: requester))] + others.map { ($0, nil) }
+        return [(own, detours(of: requester))] + others.map { ($0, []) }
     }
 
     /// Who can assume a role, also from outside, in the words of its trust policy.
@@ -240,21 +265,36 @@ package struct AccessSurvey {
         }
     }
 
-    /// What may let somebody take over other users of their account; `nil` if nothing does.
-    private func management(by requester: Requester) -> String? {
-        guard let principal = requester.principal else { return nil }
-        if requester.owns(principal.home) { return "as its owner" }
-        guard let policies = requester.policies else { return nil }
+    /// The rights that open the bucket without being rights on it.
+    private func detours(of requester: Requester) -> [String] {
+        guard let principal = requester.principal else { return [] }
+        let manages = "May manage or act as other users of the account: "
+        if requester.owns(principal.home) { return [manages + "as its owner."] }
+        guard let policies = requester.policies else { return [] }
+        func source(ofAny actions: [String], on arn: String) -> String? {
+            Self.source(ofAny: actions, on: Array(arn.utf8), by: principal, policies.judge)
+        }
+        let rules = principal.home == bucket.head.account ? Self.bucketRules : []
+        return [
+            source(ofAny: Self.takeovers, on: "arn:aws:iam::").map { manages + $0 + "." },
+            source(ofAny: rules, on: "arn:aws:s3:::").map {
+                "May set up rules that act across the account's buckets: \($0)."
+            },
+        ].compactMap { $0 }
+    }
+
+    /// A statement that may allow one of some actions on something that begins with `arn`.
+    private static func source(
+        ofAny actions: [String], on arn: [UInt8], by caller: PolicyCaller, _ judge: (PolicyQuestion) -> PolicyVerdict
+    ) -> String? {
         let probe = PolicyProbe(assuming: PolicyProbe.Assumption.all[0], isPrefix: true, allowsExceptions: false) { _ in
             false
         }
-        let isAllowed = Self.takeovers.contains { action in
-            var question = PolicyQuestion(action: action, arn: Array("arn:aws:iam::".utf8), caller: principal) { _ in
-                nil
-            }
+        let isAllowed = actions.contains { action in
+            var question = PolicyQuestion(action: action, arn: arn, caller: caller) { _ in nil }
             question.isAdminAction = action.hasPrefix("admin:")
             question.budget = MatchBudget(probe: probe)
-            return policies.judge(question) == .allowed
+            return judge(question) == .allowed
         }
         return isAllowed ? probe.matches.last { !$0.isDenial }?.source : nil
     }
