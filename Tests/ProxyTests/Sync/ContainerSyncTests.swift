@@ -41,7 +41,9 @@ import Testing
         try await cluster.stop()
     }
 
-    @Test func anObjectThatExpiresBeforeItIsSentIsDeletedAtTheDestination() async throws {
+    /// - Parameter isRemoved: whether the expirer deletes it between the listing and the read.
+    @Test(arguments: [false, true])
+    func anObjectThatExpiresBeforeItIsSentIsDeletedAtTheDestination(isRemoved: Bool) async throws {
         let cluster = try await TestCluster()
         let other = EmptyStore()
         let server = try await ServerBootstrap(group: cluster.eventLoop)
@@ -50,12 +52,16 @@ import Testing
         let fields = [("X-Container-Sync-To", "http://127.0.0.1:\(port)/v1/a/d"), ("X-Container-Sync-Key", "key")]
         let metadata = fields.map { ObjectHead.Header(name: Array($0.0.utf8), value: Array($0.1.utf8)) }
         #expect(await cluster.create(metadata: metadata).isStored)
+        var stored: Timestamp?
         _ = await cluster.commits {
-            let stored = try? await cluster.run { loop in
+            stored = try? await cluster.run { loop in
                 let metadata = ObjectMetadata(contentType: "a/b".bytes, deleteAt: 1)
-                return try await ObjectWrite.put(loop, ByteBuffer(bytes: [1]), WritePlan(cluster.target("o")), metadata)
+                return try await loop.records.put(ByteBuffer(bytes: [1]), at: cluster.target("o"), metadata)
             }
-            #expect(stored != nil)
+        }
+        let time = try #require(stored)
+        for device in 0..<3 where isRemoved {
+            try cluster.store(nil, as: cluster.target("o"), at: time.next, on: device)
         }
         let sync = cluster.containerSync(cluster.container().primaries[0])
         sync.use(try ProxySettings(["sync.hosts": "127.0.0.1"], proxies: 1))

@@ -24,15 +24,22 @@ struct ObjectSync {
     func send(_ row: TableRow) async throws(Failure) {
         guard !row.deleted else { return try await delete(at: row.timestamp) }
         guard try await isOutdated(by: row.timestamp) else { return }
-        let found: OpenRecord?
+        let found: Records.Opening
         do throws(OperationError) {
-            found = try await loop.records.open(target, wantsBody: true, newest: true)
+            found = try await loop.records.opening(target, wantsBody: true, newest: true)
         } catch {
             throw .failed(error.summary)
         }
-        // A deletion has a row of its own.
-        guard let stored = found, stored.head.currentVersion == nil else { return }
+        let stored: OpenRecord
+        switch found {
+        case .found(let record): stored = record
+        case .absent(.never): return
+        // The deletion of an expired object has the object's date, so the sync point may pass its row unseen.
+        case .absent(let deletion): return try await delete(at: deletion)
+        case .unreadable: throw .failed(Records.invalidHead.summary)
+        }
         defer { stored.close() }
+        guard stored.head.currentVersion == nil else { return }
         let (object, time) = (stored.head, stored.reply.timestamp)
         // The other store may still have what it has replaced. Like any deletion, this needs no right to read.
         guard !object.isExpired(by: loop.timestamps) else { return try await delete(at: time) }
