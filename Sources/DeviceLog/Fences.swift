@@ -14,8 +14,16 @@ package final class Fences: Sendable {
     private struct State {
         var epochs: [PathHash: UInt64]
         var digest: UInt64
+        /// Fences that the device has missed, but that the stamps of later writes imply. They are not saved.
+        var implied: [PathHash: UInt64] = [:]
         /// By the low bits of the container's hash. Short lists cost a write less than a dictionary would.
         var writes = [[Writes]](repeating: [], count: 64)
+
+        var isEmpty: Bool { epochs.isEmpty && implied.isEmpty }
+
+        func fence(of container: PathHash) -> UInt64 {
+            isEmpty ? 0 : max(epochs[container] ?? 0, implied[container] ?? 0)
+        }
     }
 
     package static let maxCount = 1 << 20
@@ -42,19 +50,21 @@ package final class Fences: Sendable {
         state = Mutex(State(epochs: epochs ?? [:], digest: Self.digest(of: epochs ?? [:])))
     }
 
-    package var isEmpty: Bool { state.withLock { $0.epochs.isEmpty } }
+    package var isEmpty: Bool { state.withLock { $0.isEmpty } }
     /// Equal for devices with the same fences.
     package var digest: UInt64 { state.withLock { $0.digest } }
     package var all: [PathHash: UInt64] { state.withLock { $0.epochs } }
 
     /// 0 for a container without one.
-    package func fence(of container: PathHash) -> UInt64 { state.withLock { $0.epochs[container] ?? 0 } }
+    package func fence(of container: PathHash) -> UInt64 { state.withLock { $0.fence(of: container) } }
 
     /// Counts a write until `endWrite`. If the epoch is closed, it returns the fence instead.
     package func beginWrite(to container: PathHash, in epoch: UInt64) -> UInt64? {
         let list = Self.list(of: container)
         return state.withLock { state in
-            if !state.epochs.isEmpty, let fence = state.epochs[container], epoch < fence { return fence }
+            let fence = state.fence(of: container)
+            if epoch < fence { return fence }
+            if epoch > fence, state.implied.count < Self.maxCount { state.implied[container] = epoch }
             if let index = state.writes[list].firstIndex(where: { $0.container == container && $0.epoch == epoch }) {
                 state.writes[list][index].count += 1
             } else {
@@ -90,7 +100,12 @@ package final class Fences: Sendable {
             let new = old.merging(fences) { max($0, $1) }
             guard new.count <= Self.maxCount else { return .tooLarge }
             let digest = Self.digest(of: new)
-            defer { state.withLock { ($0.epochs, $0.digest) = (new, digest) } }
+            defer {
+                state.withLock { state in
+                    (state.epochs, state.digest) = (new, digest)
+                    state.implied = state.implied.filter { $0.value > new[$0.key] ?? 0 }
+                }
+            }
             do throws(FileError) {
                 try directory.replace(path, with: Self.encode(new))
                 isUnsaved = false

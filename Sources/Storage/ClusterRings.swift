@@ -25,6 +25,7 @@ package struct ClusterRings: Sendable {
     let devices: Set<Int>?
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
+    private var hasProxiesWithoutDevices = false
     /// The formats that may be written.
     package var formats: FormatLevel
 
@@ -55,6 +56,7 @@ package struct ClusterRings: Sendable {
         self.init(
             hasher: hasher, account: files.account, container: files.container, objects: files.objects,
             policies: policies, formats: formats)
+        hasProxiesWithoutDevices = true
     }
 
     package init(map: ClusterMap, hasher: PathHasher) {
@@ -63,6 +65,7 @@ package struct ClusterRings: Sendable {
             version: map.version, hasher: hasher, account: rings.account, container: rings.container,
             objects: rings.objects, previous: map.previous, policies: map.policies, devices: Set(map.devices.map(\.id)),
             hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1, formats: map.formats)
+        hasProxiesWithoutDevices = map.nodes.contains { !$0.role.hasDevices }
     }
 
     /// The rings before the last change.
@@ -100,7 +103,8 @@ package struct ClusterRings: Sendable {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
             policies: policies.enumerated().filter { !$1.isRemoved }.map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
-            nodes: nodes, hasOtherProxies: hasOtherProxies, formats: formats, version: version)
+            nodes: nodes, hasOtherProxies: hasOtherProxies, hasProxiesWithoutDevices: hasProxiesWithoutDevices,
+            formats: formats, version: version)
     }
 
     /// The container replica that the object replica on a device tells of its writes.

@@ -79,6 +79,15 @@ struct FenceTests {
         try await cluster.close()
     }
 
+    @Test func aStampImpliesTheFenceThatADeviceHasMissed() async throws {
+        let cluster = try ReplicaCluster(devices: 3, partPower: 4)
+        _ = try await cluster.ask(.putObject(Self.put(at: 10, stamp: 2, on: 0)), on: 0)
+        #expect(Self.fence(in: try await cluster.ask(.putObject(Self.put(at: 20, stamp: 1, on: 0)), on: 0)) == 2)
+        _ = try await cluster.ask(Self.raise(2, on: 0), on: 0)
+        #expect(cluster.logs[0]?.fences.all == [Self.container: 2])
+        try await cluster.close()
+    }
+
     @Test func aFenceWaitsForEarlierWrites() async throws {
         let cluster = try ReplicaCluster(devices: 3, partPower: 4)
         let fences = try #require(cluster.logs[0]).fences
@@ -133,6 +142,23 @@ struct FenceTests {
         try await cluster.close()
     }
 
+    @Test(arguments: [false, true])
+    func aDeviceThatHasMissedTheFenceTakesNoFailedWrite(isAwaited: Bool) async throws {
+        let calls = Calls()
+        let cluster = try ReplicaCluster(devices: 3, partPower: 4, fenceHooks: calls.hooks)
+        Self.store(epoch: 0, at: 10, on: [0, 1, 2], cluster)
+        Self.store(epoch: 0, at: 20, on: [0], cluster)
+        for device: UInt16 in [0, 2] { _ = try await cluster.ask(Self.raise(1, on: device), on: device) }
+        let fetcher = try #require(cluster.replicators[1]).fetcher
+        let version = ReplicaVersion(hash: Self.key.hash, timestamp: Timestamp(rawValue: 20), kind: .live)
+        _ = try await cluster.eventLoop.flatSubmit {
+            fetcher.fetch([version], policy: 0, to: 1, from: 0, isAwaited: isAwaited)
+        }.get()
+        #expect(try Self.times(cluster) == [20, 10, 10])
+        #expect(calls.adopted.withLock { $0 } == [0])
+        try await cluster.close()
+    }
+
     /// The first device may have acknowledged the second one's version, and then taken one more write.
     @Test(arguments: [0, 1, nil] as [Int64?])
     func aReplicaWithANewerVersionIsNoWitnessAgainstAnOlderOne(epoch: Int64?) async throws {
@@ -168,8 +194,8 @@ struct FenceTests {
             try await expirer.runPass().get()
             expirer.stop()
         }
-        #expect(try primaries.map { try cluster.version(Self.key, on: $0).kind } == [.tombstone, .live, .live])
-        #expect(calls.expired.withLock { $0 } == [Timestamp(rawValue: 11)])
+        #expect(try primaries.map { try cluster.version(Self.key, on: $0).kind } == [.live, .live, .live])
+        #expect(calls.expired.withLock { $0 } == [Timestamp(rawValue: 11), Timestamp(rawValue: 11)])
         try await cluster.close()
     }
 }

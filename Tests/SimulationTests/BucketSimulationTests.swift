@@ -121,6 +121,11 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: 276).brokenPromise()?.description == nil)
     }
 
+    /// In this seed a node is down during a snapshot, and then takes a worker's change of a later version.
+    @Test func aDeviceThatHasMissedAFenceChangesNoSnapshot() throws {
+        #expect(try BucketSimulation(seed: 582_431_961).brokenPromise()?.description == nil)
+    }
+
     @Test(arguments: [nil, Set(BucketFeature.allCases).subtracting(BucketFeature.fewerCopies + [.previousFormats])])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }

@@ -60,6 +60,7 @@ struct SnapshotModelTests {
         #expect(failures(failed, cut, get(1), get(1)) == [])
         #expect(failures(failed, cut, get(nil), get(1)) == [.snapshotChanged])
         #expect(failures(failed, cut, get(nil), get(1), faults: [.max]) == [.drifted])
+        #expect(failures(failed, cut, get(nil), get(1), faults: [15 * Simulation.second]) == [.snapshotChanged])
         #expect(failures(cut, put(1, in: Self.view)) == [.snapshotChanged])
         let (plain, tagged) = (get(2), get(2))
         (plain.shown, tagged.shown) = ("", "1 tag")

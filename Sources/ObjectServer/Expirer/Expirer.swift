@@ -173,13 +173,41 @@ package final class Expirer: @unchecked Sendable {
             return eventLoop.makeSucceededVoidFuture()
         }
         let timestamp = Timestamp(rawValue: expired.timestamp.rawValue + 1)
-        if log.fences.fence(of: container) > 0, let hooks = server.fenceHooks {
+        return mayHaveFence(container, key, log).flatMap { [self] mayHaveFence in
+            guard mayHaveFence, let hooks = server.fenceHooks else {
+                return delete(expired, in: container, at: timestamp, on: device, log)
+            }
             return hooks.expire(expired.head, key.policy, timestamp).hop(to: eventLoop).map { [self] failure in
                 if let failure { return control.note(error: "\(key.hash.hex): \(failure.reason) \(failure.detail)") }
                 _ = control.step(1)
                 ExpiryIndex.forget(expired.entry, in: log, server, on: eventLoop)
             }
         }
+    }
+
+    /// This device may have missed the fence, so a majority of the replicas has to be without one.
+    private func mayHaveFence(_ container: PathHash, _ key: ObjectKey, _ log: DeviceLog) -> EventLoopFuture<Bool> {
+        let hasFence = log.fences.fence(of: container) > 0
+        let replicas = places.replicas(key.hash, key.policy, container)
+        guard !hasFence, replicas.count > 2, let stamp = server.fenceHooks?.stamp(for: container) else {
+            return eventLoop.makeSucceededFuture(hasFence)
+        }
+        let replies = replicas.compactMap { replica in
+            let address = ObjectAddress(device: replica.device, policy: key.policy, hash: key.hash)
+            var read = ReadObject(address: address, wanted: .version, isOwn: true)
+            read.stamp = stamp
+            return server.nodes.node(ofDevice: replica.device)?
+                .ask(.readObject(read), within: Self.timeout, on: eventLoop)
+        }
+        return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).map { replies in
+            !Quorum(replicas: replicas.count).isMajority(replies.count { if case .failed = $0 { false } else { true } })
+        }
+    }
+
+    private func delete(
+        _ expired: Expired, in container: PathHash, at timestamp: Timestamp, on device: UInt16, _ log: DeviceLog
+    ) -> EventLoopFuture<Void> {
+        let key = expired.entry.key
         let replicas = places.replicas(key.hash, key.policy, container)
         let replies = replicas.map { replica in
             let message = DeleteObject(

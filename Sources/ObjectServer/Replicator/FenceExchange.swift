@@ -21,6 +21,17 @@ struct FenceExchange: Sendable {
         }.assumeIsolated().map { unheard }.nonisolated()
     }
 
+    /// To be called between reading records from a device and screening them. If this device has missed a fence, the
+    /// source has it, or else the two are no majority.
+    ///
+    /// - Parameter then: gets the failure if the records must not be stored.
+    func learn(fromSource source: UInt16, then: @escaping (StorageFailure?) -> Void) {
+        guard server.fenceHooks?.hasStamps() == true else { return then(nil) }
+        learn(from: source, after: nil).assumeIsolated().whenComplete { result in
+            if case .failure(let error) = result { then(StorageFailure(ofJob: error)) } else { then(nil) }
+        }
+    }
+
     private func learn(from other: UInt16, after last: PathHash?) -> EventLoopFuture<Void> {
         guard let node = server.nodes.node(ofDevice: other) else {
             return eventLoop.makeFailedFuture(StorageFailure(.noDevice))

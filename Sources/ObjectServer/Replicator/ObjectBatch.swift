@@ -63,7 +63,10 @@ final class ObjectBatch: @unchecked Sendable {
             answered += objects.count
             // The next answer is on its way while this one is written.
             if answered < versions.count { askNext() }
-            store(objects, from: first)
+            FenceExchange(server: server, log: log, eventLoop: eventLoop).learn(fromSource: source) { [self] failure in
+                guard let failure else { return store(objects, from: first) }
+                for index in first..<first + objects.count { end(index, .failed(failure)) }
+            }
         }
     }
 

@@ -173,9 +173,12 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     /// Comes last, because a snapshot may be taken while a large body arrives.
     private func screen(_ offer: ObjectFetcher.Offer, then next: @escaping () -> Void) {
         guard renewal == nil else { return next() }
-        fetcher.screen(offer, on: device, log) { [self] refusal in
-            guard !isOver else { return }
-            if let refusal { end(.failed(refusal)) } else { next() }
+        FenceExchange(server: server, log: log, eventLoop: eventLoop).learn(fromSource: source) { [self] failure in
+            if let failure { return end(.failed(failure)) }
+            fetcher.screen(offer, on: device, log) { [self] refusal in
+                guard !isOver else { return }
+                if let refusal { end(.failed(refusal)) } else { next() }
+            }
         }
     }
 

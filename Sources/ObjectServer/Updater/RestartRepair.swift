@@ -158,38 +158,43 @@ final class RestartRepair: @unchecked Sendable {
             }
             guard known < found.timestamp else { return }
             let row = RowTarget(device: replica.container, container: found.row.table.hash)
-            guard let write = write(found, at: address, row, server.fenceHooks?.stamp(for: container)) else {
-                return bring(key, found, to: replica, on: node, calls)
-            }
-            send(write, to: node, calls) { [self] reply in
-                // A replica that fetches it makes sure that no snapshot changes.
+            // If either device has a fence, the replica fetches it, and so makes sure that no snapshot changes.
+            guard log.fences.fence(of: container) == 0,
+                let write = write(found, at: address, row, server.fenceHooks?.stamp(for: container))
+            else { return bring(key, found, in: container, to: replica, on: node, calls) }
+            send(write, to: node, calls) { [self, container] reply in
                 guard case .failed(let failure) = reply, failure.reason == .closed else { return }
-                bring(key, found, to: replica, on: node, calls)
+                bring(key, found, in: container, to: replica, on: node, calls)
             }
         }
     }
 
     private func bring(
-        _ key: ObjectKey, _ found: Newest, to replica: ObjectReplica, on node: any StorageNode, _ calls: Calls
+        _ key: ObjectKey, _ found: Newest, in container: PathHash, to replica: ObjectReplica, on node: any StorageNode,
+        _ calls: Calls
     ) {
         let fetch = FetchObjects(device: replica.device, source: device, policy: key.policy, hashes: [key.hash])
         // What is fetched tells no rows.
         var told = found.row
         told.table.device = replica.container
-        self.fetch(fetch, by: node, tries: Self.fetchTries, calls) { [self, told] in announce(told, log, calls) }
+        self.fetch(fetch, by: node, tries: Self.fetchTries, calls) { [self, told] isUncertain in
+            // A snapshot would list a failed write whose row is on a majority.
+            if !isUncertain || log.fences.fence(of: container) == 0 { announce(told, log, calls) }
+        }
     }
 
     /// Has a replica fetch what it lacks. It may not have found its way back to this node yet, so it is asked again for a while; then the replicator sees
     /// to it, and `then` is called all the same.
     private func fetch(
-        _ fetch: FetchObjects, by node: any StorageNode, tries: Int, _ calls: Calls, then: @escaping () -> Void
+        _ fetch: FetchObjects, by node: any StorageNode, tries: Int, _ calls: Calls,
+        then: @escaping (_ isUncertain: Bool) -> Void
     ) {
         send(.replication(.fetch(fetch)), to: node, calls) { [self] reply in
             switch reply {
-            case .replication(.fetched([true])): return then()
+            case .replication(.fetched([true])): return then(false)
             // A long body is still on its way.
-            case .failed(let failure) where failure.reason == .deadline: return then()
-            default: if tries == 1 { return then() }
+            case .failed(let failure) where failure.reason == .deadline: return then(true)
+            default: if tries == 1 { return then(true) }
             }
             calls.begin()
             eventLoop.assumeIsolated().scheduleTask(in: Self.fetchPause) { [self] in

@@ -22,14 +22,16 @@ package struct Replicas {
 
     /// Finds the newest record that a majority vouches for. The read holds the replicas' calls until it is released.
     ///
-    /// - Parameter newest: whether all replicas are asked.
+    /// - Parameters:
+    ///   - newest: whether all replicas are asked.
+    ///   - surveys: see `ObjectRead.init`.
     func read(
-        _ target: ObjectTarget, _ wanted: ReadObject.Wanted, newest: Bool = false,
+        _ target: ObjectTarget, _ wanted: ReadObject.Wanted, newest: Bool = false, surveys: Bool = false,
         whileConnected client: (any ConnectedClient)? = nil
     ) async throws(OperationError) -> ObjectRead {
         try client?.checkConnected()
         let waiter = Waiter<StorageFailure?>(loop.executor, nil)
-        let read = ObjectRead(loop, target: target, wanted: wanted, newest: newest) { outcome in
+        let read = ObjectRead(loop, target: target, wanted: wanted, newest: newest, surveys: surveys) { outcome in
             if case .unavailable(let failure) = outcome { waiter.finish(failure) } else { waiter.finish(nil) }
         }
         client?.add(waiter)

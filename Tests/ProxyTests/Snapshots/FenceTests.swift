@@ -96,6 +96,24 @@ import Testing
         try await cluster.stop()
     }
 
+    /// A device checks what it fetches against the source's fences, but not what it is sent.
+    @Test func aReaderThatKnowsOfNoSnapshotSendsNoFailedWriteToADeviceWithoutTheFence() async throws {
+        let cluster = try await TestCluster()
+        let target = cluster.target("o")
+        let devices = target.holders
+        try cluster.store([2], as: target, at: Timestamp(ticks: 2), on: Int(devices[0]))
+        cluster.nodes[Int(devices[1])].fault = .overtaken { request in
+            if case .putObject = request { Issue.record("the failed write was sent") }
+            return nil
+        }
+        let found: Timestamp? = try await cluster.run { loop in
+            await Self.fence([devices[0], devices[2]], at: 1, loop, target)
+            return try await loop.replicas.read(target, .body).reply?.timestamp
+        }
+        #expect(found == Timestamp(ticks: 2))
+        try await cluster.stop()
+    }
+
     @Test func nothingIsStampedBeforeTheUpgradeIsFinished() async throws {
         let cluster = try await TestCluster(formats: .release1)
         #expect(cluster.target("o").stamp == nil)

@@ -2,6 +2,7 @@ import Daemon
 import NIOCore
 import Ring
 import StorageWire
+import Synchronization
 import Testing
 
 @testable import Proxy
@@ -51,6 +52,65 @@ import Testing
         #expect(await cluster.get("o") == (failed.map { .body($0) } ?? .missing))
         cluster.heal()
         #expect(try await Self.read(cluster, in: view) == [1])
+        try await cluster.stop()
+    }
+
+    /// The read would not need the last replica.
+    @Test(arguments: [[2], nil] as [[UInt8]?])
+    func aFailedWriteStaysOutOfASnapshotThatWasReadWithoutIt(failed: [UInt8]?) async throws {
+        let cluster = try await TestCluster()
+        let (time, view) = try await Self.prepare(cluster)
+        _ = await cluster.commits {}
+        let devices = cluster.target("o").holders.map { Int($0) }
+        try cluster.store(failed, as: cluster.target("o"), at: Timestamp(ticks: time.ticks + 1), on: devices[2])
+        #expect(try await Self.read(cluster, in: view) == [1])
+        cluster.nodes[devices[0]].fault = .refuses(.unreachable)
+        #expect(try await Self.read(cluster, in: view) == [1])
+        try await cluster.stop()
+    }
+
+    @Test func aSnapshotIsReadWithoutASilentReplica() async throws {
+        let cluster = try await TestCluster()
+        let (_, view) = try await Self.prepare(cluster)
+        cluster.nodes[0].fault = .silent
+        #expect(try await Self.read(cluster, in: view) == [1])
+        #expect(cluster.nodes[0].timeouts == 0)
+        try await cluster.stop()
+    }
+
+    /// A device that has missed the fence would take any other stamp.
+    @Test func aWriterWithoutALeaseStampsThePresentEpoch() async throws {
+        let cluster = try await TestCluster()
+        let (_, view) = try await Self.prepare(cluster)
+        let epochs = Mutex<Set<UInt64?>>([])
+        for node in cluster.nodes {
+            node.fault = .overtaken { request in
+                if case .deleteObject(let delete) = request { epochs.withLock { _ = $0.insert(delete.stamp?.epoch) } }
+                return nil
+            }
+        }
+        try await cluster.run { loop in
+            // As if the lease from the first write had ended.
+            loop.knownBuckets = [:]
+            try await loop.records.delete(cluster.target("o"))
+        }
+        #expect(epochs.withLock { $0 } == [view.epoch])
+        #expect(try await Self.read(cluster, in: view) == [1])
+        try await cluster.stop()
+    }
+
+    @Test func theFirstSnapshotWaitsUntilAProxyWithoutDevicesKnowsOfAnEpoch() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        let numbers: [UInt64] = try await cluster.run { loop in
+            let old = loop.cluster
+            loop.cluster = Cluster(
+                hasher: old.hasher, accounts: old.accounts, containers: old.containers, objects: old.objects,
+                policies: old.policies, nodes: old.nodes, hasProxiesWithoutDevices: true, formats: old.formats)
+            let snapshots = BucketSnapshots(loop, cluster.container())
+            return [try await snapshots.take(name: "first").number, try await snapshots.take(name: "second").number]
+        }
+        #expect(numbers == [1, 2])
         try await cluster.stop()
     }
 

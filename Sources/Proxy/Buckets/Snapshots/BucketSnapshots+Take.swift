@@ -47,7 +47,7 @@ extension BucketSnapshots {
 
     /// - Parameter complete: names the snapshot, or refuses it. It is tried before writers have to wait.
     func cut(_ origin: Snapshot.Origin, _ complete: Completion) async throws(OperationError) -> Snapshot {
-        for _ in 0..<Self.maxCuts {
+        for attempt in 0..<Self.maxCuts {
             let state = try await BucketClosure(loop, table).awaitEnd()
             guard state.isLive, let head = state.head, !head.isRetired else { throw OperationError(.notFound) }
             try await requireSupport(head, origin)
@@ -65,17 +65,29 @@ extension BucketSnapshots {
                 return catalog
             }
             _ = try adding(to: head.snapshots)
-            if let snapshot = try await close(epoch: head.snapshots.epoch, of: head, adding) { return snapshot }
+            let isFirst = attempt == 0 && head.snapshots.snapshots.isEmpty
+            if let snapshot = try await close(epoch: head.snapshots.epoch, of: head, isFirst: isFirst, adding) {
+                return snapshot
+            }
             await loop.sleep(.milliseconds(Int64(1 + loop.timestamps.next().ticks % 50)))
         }
         throw OperationError(StorageFailure(.busy, "other snapshots kept coming in between"))
     }
 
-    /// `nil` if somebody else has ended the epoch.
+    /// `nil` if the epoch has ended without the snapshot.
+    ///
+    /// - Parameter isFirst: whether a proxy may not know yet that the bucket has epochs.
     private func close(
-        epoch: UInt64, of bucket: TableHead, _ adding: (SnapshotCatalog) throws(OperationError) -> SnapshotCatalog
+        epoch: UInt64, of bucket: TableHead, isFirst: Bool,
+        _ adding: (SnapshotCatalog) throws(OperationError) -> SnapshotCatalog
     ) async throws(OperationError) -> Snapshot? {
         let (fence, isOnAll) = try await FenceRaise(loop: loop).run(table.hash, epoch + 1)
+        if isFirst, !isOnAll || loop.cluster.hasProxiesWithoutDevices {
+            // A proxy that has missed `upgrade finish` stamps its writes only once it knows of an epoch.
+            try await raiseEpoch(to: fence)
+            await loop.outlastLeases()
+            return nil
+        }
         var proposed: [Timestamp] = []
         var refusal: OperationError?
         let decided = try await amend { catalog, head in

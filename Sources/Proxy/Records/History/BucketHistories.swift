@@ -14,6 +14,17 @@ struct BucketHistories {
 
     // MARK: For writes
 
+    /// Refuses a write as a fence would if its epoch was closed over a lease ago. For writers without a lease of their
+    /// own: a device that has missed the fence would take their write, however long after the snapshot.
+    func checkEpoch(of target: ObjectTarget) async throws(OperationError) {
+        guard !target.isEventual, KeptName.isFrozen(target.object), target.account != LeftSegments.account,
+            // The repair of a lost head writes too.
+            let bucket = try? await read(table(target.account, target.container), unless: { _ in true }),
+            let epoch = bucket.history?.epoch, epoch > target.history?.epoch ?? 0
+        else { return }
+        throw OperationError(StorageFailure.closed(fence: epoch))
+    }
+
     /// The target for repeating a write that a device's fence has refused. Any other error is thrown again.
     func target(_ target: ObjectTarget, after error: OperationError) async throws(OperationError) -> ObjectTarget {
         guard let fence = error.failure?.fence else { throw error }

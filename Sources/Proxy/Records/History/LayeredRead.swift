@@ -2,7 +2,7 @@ import Access
 import NIOCore
 import StorageWire
 
-/// Reads a record of a snapshot, or of a bucket with a base. It writes nothing.
+/// Reads a record of a snapshot, or of a bucket with a base.
 ///
 /// The live record counts if it is old enough. Behind a newer one is a kept record, and behind none also the base.
 struct LayeredRead {
@@ -19,10 +19,7 @@ struct LayeredRead {
         var target = target
         for _ in 0..<loop.limits.maximumWriteRounds {
             let view = target.history?.view
-            // Asking all replicas would spread a failed write, and so change the snapshot.
-            let read = try await loop.replicas.read(
-                target, wanted, newest: newest && view == nil, whileConnected: client)
-            let live = RecordRead(read)
+            let live = RecordRead(try await readLive(target, newest: newest))
             if live.stored != nil, live.label.epoch <= view?.number ?? .max { return frozen(live, at: view) }
             live.end()
             let found = await Result(awaiting: { () async throws(OperationError) -> RecordRead? in
@@ -37,6 +34,21 @@ struct LayeredRead {
             target = changed
         }
         throw .contended
+    }
+
+    /// For a snapshot, a failed write is first moved into the present epoch. Otherwise it could enter the snapshot
+    /// after this read, once a replica is unreachable.
+    private func readLive(_ target: ObjectTarget, newest: Bool) async throws(OperationError) -> ObjectRead {
+        guard let history = target.history, let view = history.view else {
+            return try await loop.replicas.read(target, wanted, newest: newest, whileConnected: client)
+        }
+        let read = try await loop.replicas.read(target, wanted, surveys: true, whileConnected: client)
+        guard let holder = read.minorityHolder else { return read }
+        read.end()
+        let record = target.with(history: history.viewing(nil)).admitted(by: nil).forDeletion
+        // The read does not depend on a third replica, or on free space.
+        try? await FailedWrite(loop: loop, record: record, address: holder).adopt(reaching: view.number + 1)
+        return try await loop.replicas.read(target, wanted, whileConnected: client)
     }
 
     /// A name that the base has is never absent: its deletion leaves a whiteout. Whoever replaces the base's record

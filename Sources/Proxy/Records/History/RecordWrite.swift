@@ -30,7 +30,12 @@ struct RecordWrite {
     /// To be called before each attempt. Returns `false` if something is newer than the given timestamp.
     @inline(__always)
     mutating func prepare() async throws(OperationError) -> Bool {
-        guard let history = try target.historyForWriting() else { return true }
+        let history = try target.historyForWriting()
+        // A fence is on all replicas if they are fewer than three.
+        if target.primaries.count > 2, target.admission?.needsCheck(on: loop) != false {
+            try await loop.histories.checkEpoch(of: target)
+        }
+        guard let history else { return true }
         return try await prepare(in: history)
     }
 

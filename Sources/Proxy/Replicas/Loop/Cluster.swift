@@ -19,6 +19,8 @@ package final class Cluster: Sendable {
     package let nodes: any NodeDirectory
     /// Whether others may remember for a while what is changed here.
     package let hasOtherProxies: Bool
+    /// Whether there may be proxies that no request to all devices reaches.
+    let hasProxiesWithoutDevices: Bool
     /// The formats that may be written.
     package let formats: FormatLevel
     /// Of the cluster map; 0 for ring files.
@@ -27,7 +29,7 @@ package final class Cluster: Sendable {
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
         fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true,
-        formats: FormatLevel, version: UInt64 = 0
+        hasProxiesWithoutDevices: Bool = false, formats: FormatLevel, version: UInt64 = 0
     ) {
         self.version = version
         self.hasher = hasher
@@ -38,6 +40,7 @@ package final class Cluster: Sendable {
         self.policies = policies
         self.nodes = nodes
         self.hasOtherProxies = hasOtherProxies
+        self.hasProxiesWithoutDevices = hasProxiesWithoutDevices
         self.formats = formats
     }
 

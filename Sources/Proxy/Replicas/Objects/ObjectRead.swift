@@ -40,6 +40,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// Replicas that were asked at the start.
     private var first = 0
     private let asksAll: Bool
+    private let surveys: Bool
     /// Until then it waits for a large body that only a minority has, or for the repair of a damaged replica.
     private var lastChance = NIODeadline.distantFuture
     /// A replica that is writing what counts again, above what would refuse it.
@@ -62,9 +63,10 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// - Parameters:
     ///   - wanted: `head` or `body`.
     ///   - newest: ask every replica (`X-Newest`), not only a majority.
+    ///   - surveys: look for a `minorityHolder` among all replicas, unless one is far or slow.
     package init(
         _ loop: ReplicaLoop, target: ObjectTarget, wanted: ReadObject.Wanted, newest: Bool = false,
-        completion: @escaping (Outcome) -> Void
+        surveys: Bool = false, completion: @escaping (Outcome) -> Void
     ) {
         self.loop = loop
         self.target = target
@@ -72,14 +74,15 @@ package final class ObjectRead: DeadlineQueue.Entry {
         self.completion = completion
         devices = target.holders
         asksAll = newest
-        quorum = Self.quorum(target, devices: devices.count, asksAll: newest)
+        self.surveys = surveys && !target.primaries.contains { loop.cluster.distance(of: $0).isFar || loop.cluster.isSlow($0) }
+        quorum = Self.quorum(target, devices: devices.count, asksAll: newest, surveys: self.surveys)
         questions = Array(repeating: Question(), count: devices.count)
     }
 
-    private static func quorum(_ target: ObjectTarget, devices: Int, asksAll: Bool) -> ReadQuorum {
+    private static func quorum(_ target: ObjectTarget, devices: Int, asksAll: Bool, surveys: Bool) -> ReadQuorum {
         ReadQuorum(
             replicas: devices, asksAll: asksAll, eventualPrimaries: target.isEventual ? target.primaries.count : nil,
-            ignoresMinority: target.containerHistory != nil && !asksAll)
+            ignoresMinority: target.containerHistory != nil && !asksAll, surveys: surveys)
     }
 
     package func start() {
@@ -101,6 +104,9 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     /// The device whose answer was found.
     var sourceDevice: UInt16 { devices[source] }
+
+    /// A replica with a newer version that was passed over, because a majority lacks it.
+    var minorityHolder: ObjectAddress? { quorum.minorityHolder.map { target.address(ringIndex($0)) } }
 
     /// Gives up; nothing is heard any more.
     package func end() {
@@ -242,7 +248,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     }
 
     private func restart() {
-        quorum = Self.quorum(target, devices: devices.count, asksAll: asksAll)
+        quorum = Self.quorum(target, devices: devices.count, asksAll: asksAll, surveys: surveys)
         questions = Array(repeating: Question(), count: devices.count)
         start()
     }

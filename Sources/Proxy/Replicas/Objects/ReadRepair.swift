@@ -1,3 +1,4 @@
+import NIOCore
 import StorageWire
 
 /// Brings replicas that a read found behind up to what it answers.
@@ -37,12 +38,29 @@ struct ReadRepair {
     let target: ObjectTarget
     let newest: Newest
 
+    private static let fenceTimeout = TimeAmount.milliseconds(500)
+
     /// - Parameters:
     ///   - stale: replicas that are behind.
     ///   - needed: how many of them have to be repaired before it is over.
     ///   - completion: may be called before this returns.
     func run(_ stale: [Int], needed: Int, completion: @escaping (Outcome) -> Void) {
         guard stale.count >= needed else { return completion(.failed) }
+        guard needed > 0, target.containerHistory == nil, target.primaries.count > 2, let stamp = target.stamp else {
+            return send(stale, needed: needed, hasFence: target.containerHistory != nil, completion)
+        }
+        // The reader knows of no snapshot. A replica that has missed the fence would not refuse the repair.
+        let source = target.address(newest.source)
+        loop.executor.spawn {
+            var read = ReadObject(address: source, wanted: .version, isOwn: true)
+            read.stamp = stamp
+            let reply = await loop.replicas.ask(.readObject(read), device: source.device, timeout: Self.fenceTimeout)
+            let hasFence = if case .failed(let failure) = reply { failure.reason == .closed } else { false }
+            send(stale, needed: needed, hasFence: hasFence, completion)
+        }
+    }
+
+    private func send(_ stale: [Int], needed: Int, hasFence: Bool, _ completion: @escaping (Outcome) -> Void) {
         var needed = needed
         var unanswered = stale.count
         var isRefused = false
@@ -77,7 +95,7 @@ struct ReadRepair {
         }
         asked = fanOut
         for index in stale {
-            guard let request = request(index, isAwaited: completion != nil) else { continue }
+            guard let request = request(index, isAwaited: completion != nil, hasFence: hasFence) else { continue }
             fanOut.ask(
                 request, device: target.primaries[index], index: index, timeout: loop.limits.readTimeout)
         }
@@ -85,9 +103,9 @@ struct ReadRepair {
         if completion == nil { fanOut.detach() }
     }
 
-    private func request(_ index: Int, isAwaited: Bool) -> StorageRequest? {
+    private func request(_ index: Int, isAwaited: Bool, hasFence: Bool) -> StorageRequest? {
         // What is not on a majority may be a failed write. A device that fetches it checks that against its fence.
-        if isAwaited, target.containerHistory != nil { return fetch(to: index) }
+        if isAwaited, hasFence { return fetch(to: index) }
         let stamp = isAwaited ? target.stamp : nil
         switch newest {
         case .tombstone(let timestamp, _):

@@ -65,6 +65,10 @@ package struct ReadQuorum: Sendable {
     /// Whether a version that a majority lacks is passed over, as if its replicas had not responded. Spreading it could
     /// change a snapshot.
     private let ignoresMinority: Bool
+    /// A replica whose version was passed over.
+    private(set) var minorityHolder: Int?
+    /// Whether all replicas are asked, and awaited until they are late.
+    private let surveys: Bool
     /// Where consistency is eventual: how many of the replicas are primaries. The others are handoffs.
     private let primaries: Int?
     /// What a replica that was asked again, for everything, had before.
@@ -73,7 +77,11 @@ package struct ReadQuorum: Sendable {
     /// - Parameters:
     ///   - replicas: those that may be asked, in this order.
     ///   - eventualPrimaries: where consistency is eventual, how many of them are primaries.
-    package init(replicas: Int, asksAll: Bool = false, eventualPrimaries: Int? = nil, ignoresMinority: Bool = false) {
+    package init(
+        replicas: Int, asksAll: Bool = false, eventualPrimaries: Int? = nil, ignoresMinority: Bool = false,
+        surveys: Bool = false
+    ) {
+        self.surveys = surveys
         self.ignoresMinority = ignoresMinority
         self.replicas = Array(repeating: .unasked, count: replicas)
         majority = Quorum(replicas: eventualPrimaries ?? replicas).majority
@@ -83,7 +91,7 @@ package struct ReadQuorum: Sendable {
 
     /// The replicas to ask at the start: the first one for everything.
     package mutating func begin() -> (full: Int, versions: Range<Int>) {
-        let wanted = asksAll ? replicas.count : majority
+        let wanted = asksAll || surveys ? replicas.count : majority
         for index in 0..<wanted { replicas[index] = .asked(full: index == 0) }
         return (0, 1..<wanted)
     }
@@ -167,9 +175,11 @@ package struct ReadQuorum: Sendable {
             if hasDamage, newest != .absent { return end(.awaitRepair) }
             return hasDamage && asked > 0 ? .wait : end(.fail)
         }
+        if surveys, asked > 0, !isLate { return .wait }
         // A write that a minority holds may have been refused to its client: before anybody is shown it, the others are asked.
         if lacking(newest) > 0 {
             if ignoresMinority, staleReplicas(than: newest).count >= majority {
+                minorityHolder = holder(of: newest)
                 while let index = holder(of: newest) { replicas[index] = .failed }
                 return decide()
             }

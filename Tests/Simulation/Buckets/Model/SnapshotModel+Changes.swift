@@ -9,6 +9,9 @@ extension SnapshotModel {
         case headers(BucketCall.API, version: String?)
     }
 
+    /// After a fault, until links are connected again and an empty disk is in sync.
+    private static let recoveryTime = 5 * Simulation.second
+
     func changes() -> [Violation] {
         let sources = cuts + calls.filter { cut(behind: $0) === $0 }
         return sources.flatMap { source in
@@ -25,13 +28,16 @@ extension SnapshotModel {
         // Listings show a symlink's own size, and an expired object for a while.
         let isPlain = !writes.contains { $0.means == .symlink || $0.expiryDay != nil }
         var known: [Aspect: (value: String, read: BucketCall)] = [:]
-        func compare(_ read: BucketCall, _ aspects: [Aspect: String], _ kind: Violation.Kind) -> Violation? {
+        func compare(
+            _ read: BucketCall, _ aspects: [Aspect: String], _ kind: Violation.Kind, since start: UInt64 = .max
+        ) -> Violation? {
             let earlier = aspects.compactMap { aspect, value in
                 known[aspect].flatMap { $0.value == value ? nil : $0.read }
             }
             known.merge(aspects.mapValues { ($0, read) }) { first, _ in first }
             guard let other = earlier.min(by: { $0.number < $1.number }) else { return nil }
-            return Violation(kind: mayDrift(key, in: cut) ? .drifted : kind, write: cut, read: read, other: other)
+            let mayDrift = mayDrift(key, in: cut, since: min(start, read.began, other.began))
+            return Violation(kind: mayDrift ? .drifted : kind, write: cut, read: read, other: other)
         }
         for read in reads {
             var aspects = aspects(of: key, in: read, isPlain: isPlain)
@@ -51,9 +57,8 @@ extension SnapshotModel {
                         aspects[.versionIDs] = "\(ids(of: key, in: read).filter(kept.contains))"
                     }
                 }
-                if let violation = compare(read, aspects, follower.isRestore ? .notRestored : .forkDiffers) {
-                    return violation
-                }
+                let kind: Violation.Kind = follower.isRestore ? .notRestored : .forkDiffers
+                if let violation = compare(read, aspects, kind, since: follower.began) { return violation }
             }
         }
         return nil
@@ -91,7 +96,10 @@ extension SnapshotModel {
     }
 
     /// The known limit: a failed write may spread while a replica is down. See Documentation/design/consistency.md.
-    private func mayDrift(_ key: String, in cut: BucketCall) -> Bool {
+    ///
+    /// - Parameter start: when the snapshot was first read without the write. An earlier fault is no excuse.
+    private func mayDrift(_ key: String, in cut: BucketCall, since start: UInt64) -> Bool {
+        guard disturbances.contains(where: { $0 >= start - min(start, Self.recoveryTime) }) else { return false }
         var bucket = cut.bucket
         if case .fork(let parent, _) = cut.action { bucket = parent }
         return history(of: bucket).contains { write in
