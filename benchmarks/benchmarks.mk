@@ -60,6 +60,7 @@ bench-listings: release
 	/usr/bin/python3 benchmarks/Listings/bench.py $(ARGS)
 	.venv/bin/python benchmarks/Listings/costs.py
 	.venv/bin/python benchmarks/Listings/idle.py
+	.venv/bin/python benchmarks/Listings/usage.py
 
 # A hung disk, a large bucket, modelled hard disks and a map of 10,000 devices. `make bench-scale ARGS="--only hung"`.
 bench-scale: release

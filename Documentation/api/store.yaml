@@ -48,6 +48,8 @@ paths:
     get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
   "/v1/traffic":
     get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
+  "/v1/usage":
+    get: {x-rule: "store:get_usage", x-roles: [admin]}
   "/v1/users":
     get: {x-rule: "store:list_users", x-roles: [admin]}
     post: {x-rule: "store:create_user", x-roles: [admin]}

@@ -53,6 +53,8 @@ package struct Configuration: Sendable {
     package var driver = Driver.threads
     /// Runs the blocking work instead of threads of the device's own.
     package var workers: WorkerPool?
+    /// Without one, the device keeps no `RowTally`.
+    package var rowClassifier: RowClassifier?
     /// The node's budget for background work; `nil`: no limit.
     package var processor: ProcessorShare?
     /// Whether the disk has to seek.

@@ -400,7 +400,7 @@ private struct Found {
         _ index: any IndexStore, _ files: SegmentFiles, _ directory: DeviceDirectory, _ configuration: Configuration,
         _ logger: Logger
     ) throws(DeviceLogError) -> Found {
-        let catalog = Catalog(index: index)
+        let catalog = Catalog(index: index, classifier: configuration.rowClassifier)
         var configuration = configuration
         // The search for the end of the log reads as far as the longest record can reach.
         if !directory.holdsPackedBodies { configuration.maximumPackedBody = 0 }

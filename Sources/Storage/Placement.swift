@@ -17,7 +17,8 @@ extension ClusterRings {
     /// The same in two steps. This one does no I/O.
     package func placements(of devices: Set<UInt16>, after before: ClusterRings?) -> [UInt16: DevicePlacement] {
         let earlier = self.before
-        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces)) })
+        let empty = DevicePlacement(compressed: compressedSpaces, keepsTallies: formats >= .release1Point1)
+        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, empty) })
         for (space, ring) in allSpaces {
             let all = ring.partitions(of: devices)
             let former = earlier?.ring(of: space)?.grown(to: ring.partPower)
@@ -90,6 +91,7 @@ package struct DevicePlacement: Sendable {
     }
 
     fileprivate let compressed: Set<UInt8>
+    fileprivate let keepsTallies: Bool
     fileprivate var spaces: [Space] = []
     /// Those of removed storage policies.
     fileprivate var removedSpaces: Set<PartitionSpace> = []
@@ -111,6 +113,7 @@ package struct DevicePlacement: Sendable {
         let areSingle = spaces.filter { !removedSpaces.contains($0.space) }.map { $0.singleAmong != nil }
         log.lostRecords.place(someRingsAreSingle: areSingle.contains(true), allRingsAreSingle: !areSingle.contains(false))
         log.compress(spaces: compressed)
+        if keepsTallies { RowTallies(on: log).allow() }
         // Until this succeeds, as it may not on a full disk, such bodies get files.
         try? log.allowPackedBodies()
     }

@@ -144,6 +144,18 @@ extension StorageServices {
             timestamps: surroundings.timestamps, source: source)
     }
 
+    static func usage(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> UsageWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) { _, _ in
+            eventLoop.makeSucceededFuture((tables: [UsageWorker.table], next: nil))
+        }
+        return UsageWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
     static func upgrades(
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings,
         isInMinIOsPlace: @escaping @Sendable () -> Bool

@@ -59,6 +59,7 @@ package final class StorageServices: Sendable {
     private let rules: RuleWorker
     private let snapshots: SnapshotWorker
     private let fills: FillWorker
+    private let usage: UsageWorker
     private let upgrades: UpgradeWorker
     private let sharder: ShardWorker
     private let containers: ContainerServer
@@ -215,6 +216,7 @@ package final class StorageServices: Sendable {
         rules = Self.rules(of: containers, rings, times, background)
         snapshots = Self.snapshots(of: containers, rings, times, background)
         fills = Self.fills(of: containers, rings, times, background)
+        usage = Self.usage(of: containers, rings, times, background)
         upgrades = Self.upgrades(of: containers, rings, times, background) { [subjects, clock = surroundings.clock] in
             subjects.value.withLock { $0 }?.hasMinIORoot(now: UInt64(clamping: clock.seconds)) ?? false
         }
@@ -252,7 +254,7 @@ package final class StorageServices: Sendable {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
-            sharder.control, rules.control, upgrades.control, snapshots.control, fills.control,
+            sharder.control, rules.control, upgrades.control, snapshots.control, fills.control, usage.control,
         ]
     }
 
@@ -274,6 +276,7 @@ package final class StorageServices: Sendable {
         upgrades.start()
         snapshots.start()
         fills.start()
+        usage.start()
         bucketReplication.start()
         sharder.start()
         if startsBehind {
@@ -306,6 +309,7 @@ package final class StorageServices: Sendable {
         upgrades.stop()
         snapshots.stop()
         fills.stop()
+        usage.stop()
         bucketReplication.stop()
         sharder.stop()
         containers.use(forwarder: nil)

@@ -282,6 +282,7 @@ final class SimulatedNode: @unchecked Sendable {
         configuration.journalEntries = [8, 64, 512, 4096][Int(disk.id) % 4]
         configuration.indexRunSize = 16 << 10
         configuration.indexMemory = disk.id % 4 == 1 ? 8 << 10 : 256 << 10
+        configuration.rowClassifier = .usage
         configuration.zeroAhead = 0
         configuration.reserve = 0
         let log = try DeviceLog.open(

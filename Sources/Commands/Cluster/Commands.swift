@@ -10,7 +10,7 @@ package var clusterCommands: [any ParsableCommand.Type] {
         UpgradeCommand.self, UserCommand.self,
         KeyCommand.self, RingCommand.self, SettingsCommand.self, RemoteCommand.self, ReplicationCommand.self,
         VerifyCommand.self, DoctorCommand.self, ObjectCommand.self, AuditCommand.self, LimitCommand.self,
-        QuotaCommand.self, AccessCommand.self,
+        QuotaCommand.self, AccessCommand.self, SpaceUsageCommand.self,
     ]
 }
 
@@ -34,6 +34,6 @@ package var clusterRequests: [any AdminRequest.Type] {
         RemoveUser.self,
         RevokeCredentials.self, ListKeys.self, AddKey.self, RemoveKey.self, ListUserPolicies.self, SetUserPolicy.self,
         RemoveUserPolicy.self, Diagnose.self, ListLimits.self, SetLimit.self, RemoveLimit.self, ShowQuota.self,
-        SetQuota.self, FindProject.self, FindCredential.self, VerifyAuditLog.self, ShowAccess.self,
+        SetQuota.self, FindProject.self, FindCredential.self, VerifyAuditLog.self, ShowAccess.self, ShowUsage.self,
     ]
 }

@@ -194,6 +194,9 @@ enum BucketCommand {
         // A login's keys work even while the identity service cannot be reached.
         if let quota = try? BucketQuota(of: bucket), let usage = try quota.usage() {
             add("Size", "bytes", usage.bytes, isSize: true)
+            if let terms = try? bucket.usageByTerm() {
+                rows.append(("Usage", describe(terms), JSONMember("usage", terms)))
+            }
             add("Quota", "quota", usage.maxBytes, isSize: true)
             add("Objects", "objects", usage.objects, isSize: false)
             add("Max objects", "max_objects", usage.maxObjects, isSize: false)
@@ -204,6 +207,17 @@ enum BucketCommand {
         }
         if json { return print(JSONValue.object(rows.map(\.member)).text) }
         print(TextTable(rows: rows.map { [$0.label, $0.text.escapedForTerminal] }))
+    }
+
+    /// Such as `2.0 MiB current, 5.0 MiB old versions`.
+    private static func describe(_ usage: JSONValue) -> String {
+        let prefix = usage["approximate"]?.bool == true ? "about " : ""
+        let terms = (usage.members ?? []).compactMap { term -> String? in
+            guard term.name != "total", let bytes = term.value["bytes"]?.integer, bytes > 0 || term.name == "current"
+            else { return nil }
+            return "\(readableSize(Int64(bytes))) \(term.name.replacing("_", with: " "))"
+        }
+        return prefix + terms.joined(separator: ", ")
     }
 
     /// JSON output has only those that are set.

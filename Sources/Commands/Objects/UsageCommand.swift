@@ -6,7 +6,12 @@ import ObjectClient
 struct UsageCommand: EndpointCommand {
     static let configuration = CommandConfiguration(
         commandName: "du", abstract: "Add up the sizes of objects.",
-        discussion: "Example: ringfort du s3://photos --versions")
+        discussion: """
+            It counts current objects, and with --versions old versions too. `ringfort usage` also shows snapshots, \
+            uploads and bytes on disk.
+
+            Example: ringfort du s3://photos --versions
+            """)
 
     @Argument(
         help: "s3://BUCKET, or a folder in it. (default: every bucket)", completion: .objects,

@@ -43,6 +43,7 @@ extension ContainerServer {
             reply(to: call, stored)
         case .bound(let table, let after, let rows):
             log.reply(to: call, inBackground: true) { .body(ByteBuffer(bytes: try log.bound(table, after, rows))) }
+        case .tally(let table): tally(table, in: log, call: call)
         case .writeRate(let table): call.reply(.body(ByteBuffer(integer: writeRates.rate(of: table))))
         }
     }

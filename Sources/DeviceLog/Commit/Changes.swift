@@ -1,3 +1,5 @@
+internal import Synchronization
+
 /// The changes of one batch, visible to later decisions of the same batch and to nobody else before they are durable.
 final class Changes {
     struct ObjectChange {
@@ -127,6 +129,9 @@ final class Changes {
         if let old { count(old.record, -1) }
         count(new.record, 1)
         tables[index].state.stats.replace(old, by: new, named: key.name)
+        if let classifier = catalog.classifier {
+            tables[index].state.tally?.replace(old, by: new, named: key.name, classifier)
+        }
         let slot = places.find(key, in: rows).slot
         rows.append(RowChange(key: key, old: old, new: new))
         places.set(slot, in: rows)
@@ -146,10 +151,49 @@ final class Changes {
         pending[id] = .some(new)
     }
 
+    /// Extends a table's tally by its next rows. The outcome is `missing`, because nothing is written.
+    func countRows(of table: TableKey) throws(DeviceLogError) -> WriteOutcome {
+        guard let classifier = catalog.classifier else { return .missing }
+        var tally = try self.table(table).tally(by: classifier)
+        guard let first = tally.countedThrough else { return .missing }
+        var counted = 0
+        var last: [UInt8]?
+        var scan = RowScan(catalog, table, kind: .live, reverse: false)
+        try scan.run(from: .after(first)) { name, row in
+            tally.add(classifier.share(name, row.bucket, row.bytes, row.value), sign: 1)
+            counted += 1
+            guard counted == RowTallies.step else { return .next }
+            last = [UInt8](name)
+            return .stop
+        }
+        tally.countedThrough = last
+        // The scan has not seen this batch.
+        for change in rows where change.key.table == table && first.lexicographicallyPrecedes(change.key.name) {
+            tally.replace(change.old, by: change.new, named: change.key.name, classifier)
+        }
+        let index = try changed(table)
+        tables[index].state.tally = tally
+        return .missing
+    }
+
+    /// Makes the count of unidentified losses 0.
+    func forgetLosses(at position: LogPosition) -> WriteOutcome {
+        losses = -catalog.memory.withLock { $0.counters.unidentifiedLosses }
+        return .stored(position: position)
+    }
+
     /// Where a table that is about to change is in `tables`.
     private func changed(_ key: TableKey) throws(DeviceLogError) -> Int {
         if let index = place(of: key) { return index }
-        tables.append(TableChange(key: key, state: try catalog.table(key) ?? TableState()))
+        var state = try catalog.table(key) ?? TableState()
+        if state.tally?.revision != catalog.classifier?.revision {
+            // That of a table without rows is complete from the start. Others are counted when somebody asks.
+            let begins =
+                key.kind == .container && state.stats.buckets.isEmpty
+                && catalog.mayBeginTallies.load(ordering: .relaxed)
+            state.tally = begins ? catalog.classifier.map { RowTally(revision: $0.revision) } : nil
+        }
+        tables.append(TableChange(key: key, state: state))
         lastTable = tables.count - 1
         tablePlaces[key] = lastTable
         return lastTable

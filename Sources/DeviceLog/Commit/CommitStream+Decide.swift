@@ -18,7 +18,7 @@ extension CommitStream {
             RecordHeader.recordLength(
                 metadata: configuration.maximumRowName, body: RowContent.fixedSize + configuration.maximumMetadata)
         case .confirmBatch: RecordHeader.size
-        case .forget, .forgetRow, .wake, .forgetLosses: 0
+        case .forget, .forgetRow, .wake, .forgetLosses, .countRows: 0
         }
     }
 
@@ -32,9 +32,8 @@ extension CommitStream {
         case .forgetRow(let key, let timestamp, let before): return try forgetRow(key, timestamp, before: before)
         case .wake: return .missing
         case .confirmBatch: return confirmBatch()
-        case .forgetLosses:
-            changes.losses = -catalog.memory.withLock { $0.counters.unidentifiedLosses }
-            return .stored(position: writer.head)
+        case .countRows(let table): return try changes.countRows(of: table)
+        case .forgetLosses: return changes.forgetLosses(at: writer.head)
         }
     }
 

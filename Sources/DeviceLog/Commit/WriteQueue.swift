@@ -20,6 +20,8 @@ enum Operation: Sendable {
     case confirmBatch
     /// Differences that no record tells are settled by a full comparison with the other replicas.
     case forgetLosses
+    /// Extends a table's `RowTally`. It writes no record.
+    case countRows(TableKey)
 
     /// Sends what the index has of it on its way to the processor, before it is decided.
     func prefetch(_ catalog: Catalog) {

@@ -32,8 +32,13 @@ final class Catalog: Sendable {
     /// The results of `IndexSelection`s, by their names.
     let selections = Mutex<[String: any Sendable]>([:])
 
-    init(index: any IndexStore) {
+    let classifier: RowClassifier?
+    /// Until then, only the tallies that exist are kept up to date.
+    let mayBeginTallies = Atomic(false)
+
+    init(index: any IndexStore, classifier: RowClassifier? = nil) {
         self.index = index
+        self.classifier = classifier
     }
 
     /// Takes over what the index stands for.

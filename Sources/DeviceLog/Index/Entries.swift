@@ -87,6 +87,7 @@ struct TableState: Equatable {
     var info: [UInt8]?
     var infoRecord = RecordLocation.none
     var stats = TableStats()
+    var tally: RowTally?
 }
 
 /// An update that waits.

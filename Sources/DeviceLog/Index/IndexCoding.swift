@@ -136,10 +136,12 @@ enum IndexCoding {
 
     // MARK: Tables, pending updates, state
 
+    private static let (infoFlag, tallyFlag): (UInt8, UInt8) = (1, 2)
+
     static func encode(_ table: TableState) -> [UInt8] {
         var bytes: [UInt8] = []
         append(table.infoRecord, to: &bytes)
-        bytes.append(table.info == nil ? 0 : 1)
+        bytes.append((table.info == nil ? 0 : infoFlag) | (table.tally == nil ? 0 : tallyFlag))
         bytes.append(UInt8(truncatingIfNeeded: table.stats.buckets.count & 0xFF))
         bytes.append(UInt8(truncatingIfNeeded: table.stats.buckets.count >> 8))
         for (bucket, totals) in table.stats.buckets {
@@ -150,13 +152,14 @@ enum IndexCoding {
         }
         bytes.append(little: table.stats.digest)
         bytes.append(little: table.stats.lastChange)
+        if let tally = table.tally { append(tally, to: &bytes) }
         bytes.append(contentsOf: table.info ?? [])
         return bytes
     }
 
     static func table(_ value: UnsafeRawBufferPointer) -> TableState? {
         var reader = ByteReader(value)
-        guard let record = location(&reader), let hasInfo = reader.next(UInt8.self),
+        guard let record = location(&reader), let flags = reader.next(UInt8.self),
             let count = reader.next(UInt16.self)
         else { return nil }
         var state = TableState(infoRecord: record)
@@ -173,8 +176,37 @@ enum IndexCoding {
         guard let digest = reader.next(UInt64.self), let lastChange = reader.next(UInt64.self) else { return nil }
         state.stats.digest = digest
         state.stats.lastChange = lastChange
-        if hasInfo != 0 { state.info = reader.next(count: reader.remaining).map { [UInt8]($0) } }
+        if flags & tallyFlag != 0 {
+            guard let tally = tally(&reader) else { return nil }
+            state.tally = tally
+        }
+        if flags & infoFlag != 0 { state.info = reader.next(count: reader.remaining).map { [UInt8]($0) } }
         return state
+    }
+
+    private static func append(_ tally: RowTally, to bytes: inout [UInt8]) {
+        bytes.append(tally.revision)
+        bytes.append(little: UInt32(tally.countedThrough.map { $0.count + 1 } ?? 0))
+        bytes.append(contentsOf: tally.countedThrough ?? [])
+        bytes.append(little: UInt32(tally.entries.count))
+        for entry in tally.entries {
+            bytes.append(little: entry.key)
+            for sum in [entry.rows, entry.bytes, entry.otherBytes] { bytes.append(little: sum) }
+        }
+    }
+
+    private static func tally(_ reader: inout ByteReader) -> RowTally? {
+        guard let revision = reader.next(UInt8.self), let length = reader.next(UInt32.self),
+            let name = reader.next(count: max(0, Int(length) - 1)), let count = reader.next(UInt32.self)
+        else { return nil }
+        var tally = RowTally(revision: revision, countedThrough: length == 0 ? nil : [UInt8](name))
+        for _ in 0..<count {
+            guard let key = reader.next(UInt16.self), let rows = reader.next(Int64.self),
+                let bytes = reader.next(Int64.self), let otherBytes = reader.next(Int64.self)
+            else { return nil }
+            tally.entries.append(RowTally.Entry(key: key, rows: rows, bytes: bytes, otherBytes: otherBytes))
+        }
+        return tally
     }
 
     static func encode(_ entry: PendingEntry) -> [UInt8] {

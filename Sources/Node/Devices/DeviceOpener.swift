@@ -5,6 +5,7 @@ import Glibc
 import LocalNode
 package import Logging
 package import Setup
+import Storage
 import Synchronization
 
 /// Opens one device together with its compactor's control.
@@ -60,6 +61,7 @@ package struct DeviceOpener: Sendable {
         var configuration = Configuration()
         configuration.indexMemory = indexMemory
         configuration.processor = processor
+        configuration.rowClassifier = .usage
         // A reclaimed tombstone becomes an eviction, so those must not last much longer.
         configuration.evictionPeriod = min(configuration.evictionPeriod, max(reclaimAfter, .seconds(60)))
         let traits = FileSystemTraits(type: topology.fileSystemType(of: device.directory))

@@ -38,6 +38,7 @@ extension CloudTables {
         parts += try stateParts(targets: targets)
         parts += BucketsPart.parts(of: directory, through: stores.proxy.proxy)
 
+        parts.append(UsageHistoryPart(stores.proxy.proxy))
         parts += try imagesAndAuditLog(in: stores)
         return parts
     }

@@ -317,3 +317,36 @@ extension StoredType {
         return ChecksumAlgorithm(name: name).map { ChecksumKind($0, isFullObject: name.count == value.count) }
     }
 }
+
+extension StoredType {
+    /// What a stored content type says about an object's size and place. Reading it takes no allocation.
+    struct Footprint {
+        private(set) var policy: UInt8?
+        private(set) var pointedSize: Int64?
+        private(set) var manifestSize: Int64?
+        private(set) var hasUpload = false
+        private(set) var isWhiteout = false
+        /// Whether it points to a manifest whose ETag is not that of a multipart upload.
+        private(set) var mayPointToSegments = false
+
+        init(_ stored: UnsafeRawBufferPointer) {
+            var next = stored.firstIndex(of: UInt8(ascii: ";"))
+            while let start = next {
+                next = stored[(start + 1)...].firstIndex(of: UInt8(ascii: ";"))
+                let parameter = stored[(start + 1)..<(next ?? stored.count)]
+                guard let sign = parameter.firstIndex(of: UInt8(ascii: "=")) else { continue }
+                read(parameter[..<sign], parameter[(sign + 1)...])
+            }
+        }
+
+        private mutating func read(_ name: Slice<UnsafeRawBufferPointer>, _ value: Slice<UnsafeRawBufferPointer>) {
+            var size: Int64? { value.decimal.map { min(Int64(clamping: $0), ObjectKind.Manifest.maxSize) } }
+            if name.equals("swift_policy") { policy = value.decimal.flatMap { UInt8(exactly: $0) } }
+            if name.equals("swift_version_bytes") { pointedSize = size }
+            if name.equals("swift_version_slo_etag") { mayPointToSegments = !value.contains(UInt8(ascii: "-")) }
+            if name.equals("swift_bytes") { manifestSize = size }
+            if name.equals("swift_upload") { hasUpload = true }
+            if name.equals("swift_whiteout") { isWhiteout = true }
+        }
+    }
+}

@@ -6,6 +6,7 @@ extension S3Route {
     static let serviceRoutes: [S3Route] = [
         S3Route(.get, nil, .account(.listAllOrUsableBuckets, S3Buckets.list), inputs: .listing),
         S3Route(.get, "events", .account(.listenToAll, S3Listening.listenToAll)),
+        S3Route(.get, "ringfort-usage", .account(.listBuckets, S3Usage.getOfAccount)),
     ]
 
     static let bucketRoutes: [S3Route] = [
@@ -64,6 +65,7 @@ extension S3Route {
         S3Route(.get, "replication", .bucket(.getReplication, S3Replication.get)),
         S3Route(.put, "replication", .bucket(.putReplication, S3Replication.put)),
         S3Route(.delete, "replication", .bucket(.putReplication, S3Replication.delete)),
+        S3Route(.get, "ringfort-usage", .bucket(.listVersions, S3Usage.getOfBucket)),
         S3Route(.get, "snapshots", .bucket(.listSnapshots, S3Snapshots.list)),
         S3Route(.put, "snapshots", .bucket(.createSnapshot, S3Snapshots.create)),
         S3Route(.post, "snapshots", .bucket(.lockSnapshot, S3Snapshots.lock)),

@@ -15,6 +15,8 @@ package enum ShardRequest: Equatable, Sendable {
     /// As `putRows`, for a repair, which has read the objects: a live row is stored even if a later deletion of it has
     /// been purged. Only from format level 1.1.
     case restoreRows(TableAddress, [TableRow])
+    /// Asks for the sums of the rows by class. The reply is `body`, with a `TableTally`. Only from format level 1.1.
+    case tally(TableAddress)
 
     package static let maxRows = 1_000
     /// Of names and values in one request.
@@ -23,7 +25,7 @@ package enum ShardRequest: Equatable, Sendable {
     package var table: TableAddress {
         switch self {
         case .merge(let table, _, _, _, _), .putRows(let table, _, _, _), .bound(let table, _, _),
-            .writeRate(let table), .restoreRows(let table, _):
+            .writeRate(let table), .restoreRows(let table, _), .tally(let table):
             table
         }
     }
@@ -44,6 +46,7 @@ package enum ShardRequest: Equatable, Sendable {
             buffer.writeMultipleIntegers(UInt8(3), ReserveAccess.none.rawValue, Int64(rows))
             buffer.writeShortBytes(after)
         case .writeRate: buffer.writeMultipleIntegers(UInt8(4), ReserveAccess.none.rawValue)
+        case .tally: buffer.writeMultipleIntegers(UInt8(6), ReserveAccess.none.rawValue)
         case .restoreRows(_, let rows):
             buffer.writeMultipleIntegers(UInt8(5), ReserveAccess.none.rawValue)
             Self.encode(rows, into: &buffer)
@@ -80,6 +83,7 @@ package enum ShardRequest: Equatable, Sendable {
             self = .bound(table, after: try reader.shortBytes(), rows: rows)
         case 4: self = .writeRate(table)
         case 5: self = .restoreRows(table, try Self.rows(from: &reader))
+        case 6: self = .tally(table)
         default: throw .unsupported("shard request \(kind)")
         }
     }

@@ -270,6 +270,7 @@ class ConsoleTests(unittest.TestCase):
         pages = {urllib.parse.urlsplit(url).path.removeprefix("/dashboard/") for url in check_pages(self, self.root)}
         usual = {"", "account", "buckets", "objects", "versions", "download", "findings", "store-keys"}
         usual |= {"lifecycle-rules", "cors-rules", "replication-rules", "bucket-snapshots", "bucket-schedules"}
+        usual |= {"bucket-spaces"}
         self.assertEqual(pages - usual, set(ADMIN_PAGES) - {"devices"})
 
         listing = policy({"Effect": "Allow", "Action": ["admin:ListUsers"]})

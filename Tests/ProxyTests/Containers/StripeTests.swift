@@ -126,7 +126,7 @@ struct StripeTests {
 
 extension TestCluster {
     /// Does what the sharder does for a layout, except to copy rows.
-    fileprivate func install(_ layout: ShardLayout) async throws {
+    func install(_ layout: ShardLayout) async throws {
         let heads = layout.replacements.map { table in
             var state = layout.state(of: table)
             if !layout.isCopying { state.activated = Timestamp(ticks: 1) }

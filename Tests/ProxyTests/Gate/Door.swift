@@ -175,6 +175,7 @@ extension Door {
         s3("GET /"), s3("GET /main"), s3("HEAD /main"), s3("PUT /fresh"), s3("DELETE /main", needs: [.emptyBucket]),
         s3("GET /main?versions"), s3("GET /main?uploads"), s3("GET /main?location"), s3("GET /main?accelerate"),
         listener("GET /main?events"), listener("GET /?events"),
+        s3("GET /main?ringfort-usage"), s3("GET /?ringfort-usage"),
         s3("GET /main?policyStatus"), s3("POST /main?delete", body: xml("Delete/Object/Key", "key")),
         s3(
             "OPTIONS /main", ["Origin": "http://page.invalid", "Access-Control-Request-Method": "GET"],

@@ -179,13 +179,13 @@ enum Guard: CaseIterable {
         func unless(_ applies: Bool, _ reason: String) -> String? { applies ? nil : reason }
         guard door.method != "OPTIONS" else { return "A preflight request has no credentials, and gets no data." }
         let depth = door.line.prefix { $0 != "?" }.split(separator: "/").count - 1
-        let isForSignersAccount = ["S3 GET service", "S3 GET service?events", "S3 PUT bucket"].contains(door.route)
+        let isForSignersAccount = door.route.hasPrefix("S3 GET service") || door.route == "S3 PUT bucket"
         let isAboutObjects =
             depth == 2 || door.credential == .website || door.creates != nil
             || ["S3 POST bucket?delete", "Swift bulkDelete"].contains(door.route)
         let storesBytes = [.upload, .form, .copy].contains(door.creates)
         return switch self {
-        case .anonymous: unless(door.line != "GET /?events", "Without a signature it is no S3 request.")
+        case .anonymous: unless(!door.line.hasPrefix("GET /?"), "Without a signature it is no S3 request.")
         case .rateLimit: nil
         case .stranger:
             unless(!isForSignersAccount, "It acts on the stranger's own account.")

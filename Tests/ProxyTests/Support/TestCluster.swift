@@ -52,6 +52,7 @@ final class TestCluster: @unchecked Sendable {
         try workers.start()
         var configuration = Configuration()
         configuration.segmentSize = 1 << 20
+        configuration.rowClassifier = RowClassifier(revision: RowClass.revision) { RowClass.share($0, $1, $2, $3) }
         configuration.zeroAhead = 0
         configuration.reserve = 0
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -74,6 +75,7 @@ final class TestCluster: @unchecked Sendable {
             let log = try DeviceLog.open(
                 directory: "/device", identity: DeviceIdentity(clusterID: "test", deviceID: device),
                 fileSystem: MemoryFileSystem(capacity: 1 << 30), configuration: configuration, logger: logger)
+            if formats >= .release1Point1 { RowTallies(on: log).allow() }
             logs.append(log)
             let sinks = EventLoopSinks()
             let id = UInt16(device)

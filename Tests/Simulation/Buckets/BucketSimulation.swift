@@ -80,6 +80,7 @@ package final class BucketSimulation: SeededRun {
             // The model's violation says more than a read that fails because of it.
             try check()
             try reads.get()
+            try checkUsage()
             let hasHistories = !clients.cuts.isEmpty || clients.buckets.count > 1
             // A bucket whose base is lost cannot be listed.
             if sites == nil, world.chance(hasHistories ? 0.7 : 0.3), !hasHistories || cluster.historiesLost == nil {

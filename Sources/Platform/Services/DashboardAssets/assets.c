@@ -124,6 +124,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/bucket-snapshots.json", (const unsigned char[]){
 #embed "panels/bucket-snapshots.json" suffix(,)
     0}},
+    {"panels/usage.json", (const unsigned char[]){
+#embed "panels/usage.json" suffix(,)
+    0}},
     {"panels/permissions.json", (const unsigned char[]){
 #embed "panels/permissions.json" suffix(,)
     0}},

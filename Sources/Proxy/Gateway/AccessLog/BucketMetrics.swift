@@ -33,7 +33,7 @@ package final class BucketMetrics: Sendable {
         ("server_errors_total", "Responses with a status of 5xx", { $0.serverErrors }),
         ("received_bytes_total", "Bytes of request bodies", { $0.receivedBytes }),
         ("sent_bytes_total", "Bytes of response bodies", { $0.sentBytes }),
-        ("bytes", "Size of the bucket's objects", { $0.bytes }),
+        ("bytes", "Size of the bucket, with old versions and uploads, without snapshots", { $0.bytes }),
         ("objects", "Number of the bucket's objects", { $0.objects }),
     ]
 

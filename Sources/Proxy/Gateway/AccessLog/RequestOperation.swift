@@ -51,6 +51,7 @@ package struct RequestOperation: Hashable {
             case .swiftInfo: "Info"
             case .swiftOther: nil
             case .s3Service where subresource?.description == "events": "ListenNotification"
+            case .s3Service where subresource?.description == "ringfort-usage": "GetAccountUsage"
             case .s3Service: method == .get ? "ListBuckets" : nil
             case .s3Bucket: bucketOperation
             case .s3Object: objectOperation
@@ -81,6 +82,7 @@ package struct RequestOperation: Hashable {
         case (.get, "versions"): "ListObjectVersions"
         case (.get, "uploads"): "ListMultipartUploads"
         case (.get, "events"): "ListenBucketNotification"
+        case (.get, "ringfort-usage"): "GetBucketUsage"
         case (.get, "snapshots"): "ListBucketSnapshots"
         case (.put, "snapshots"): "CreateBucketSnapshot"
         case (.post, "snapshots"): "LockBucketSnapshot"

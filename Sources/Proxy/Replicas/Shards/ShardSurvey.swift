@@ -36,10 +36,11 @@ struct ShardSurvey {
     }
 
     /// During a copy, the sources count as they were when they were fenced.
+    var countedTables: Set<UInt64> { Set(layout.segments.flatMap { $0.sources.isEmpty ? $0.tables : $0.sources }) }
+
     var totals: ShardState.Totals {
         var sums: [UInt8: TableSum] = [:]
-        let counted = Set(layout.segments.flatMap { $0.sources.isEmpty ? $0.tables : $0.sources })
-        for sum in counted.flatMap({ states[$0]?.sums ?? [] }) {
+        for sum in countedTables.flatMap({ states[$0]?.sums ?? [] }) {
             let known = sums[sum.policy] ?? TableSum(policy: sum.policy, rows: 0, bytes: 0, count: 0)
             sums[sum.policy] = TableSum(
                 policy: sum.policy, rows: known.rows &+ sum.rows, bytes: known.bytes &+ sum.bytes,

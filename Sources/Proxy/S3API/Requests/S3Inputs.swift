@@ -24,7 +24,7 @@ enum S3Inputs {
                 "lifecycle", "location", "logging", "notification", "object-lock", "ownershipControls", "policy",
                 "policyStatus", "publicAccessBlock", "replication", "requestPayment", "retention", "tagging",
                 "uploadId", "uploads", "versioning", "versions", "website", "ringfort-dialect", "ringfort-replica",
-                "snapshots", "snapshot-diff", "snapshot-restore", "snapshot-schedules",
+                "snapshots", "snapshot-diff", "snapshot-restore", "snapshot-schedules", "ringfort-usage",
             ]),
 
         Row(

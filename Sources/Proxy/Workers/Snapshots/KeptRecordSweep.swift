@@ -95,8 +95,8 @@ extension SnapshotCatalog {
 
 extension SnapshotSpace {
     mutating func add(kept row: TableRow, _ catalog: SnapshotCatalog) {
-        // The bytes of a moved object are those of a part, which has its own row.
-        guard let until = KeptName.split(row.name)?.until, row.storedType?.body == nil else { return }
+        // A moved object has its size, and the part with its bytes has none.
+        guard let until = KeptName.split(row.name)?.until else { return }
         let label = row.label
         let viewers = catalog.snapshots.lazy.map(\.number).filter { label.epoch <= $0 && $0 < until }
         let first = Array(viewers.prefix(2))

@@ -15,7 +15,7 @@ enum Format {
     static func bytes(_ count: Double) -> String {
         var value = count
         for unit in ["B", "KiB", "MiB", "GiB", "TiB"] {
-            if value < 1024 { return "\(number(value)) \(unit)" }
+            if abs(value) < 1024 { return "\(number(value)) \(unit)" }
             value /= 1024
         }
         return "\(number(value)) PiB"
