@@ -196,7 +196,7 @@ let package = Package(
         proxyAPI("IAM", ["JSON"]),
         target(
             "ProxyRouter", "Proxy/Router",
-            ["Proxy", "S3API", "SwiftAPI", "IAM", "Access", "StorageWire", "HTTPServer", nioCore]),
+            ["Proxy", "S3API", "SwiftAPI", "IAM", "Access", "Daemon", "StorageWire", "HTTPServer", nioCore]),
         target(
             "ProxyPrerequisites", "ProxyPrerequisites",
             proxyDependencies + [

@@ -18,7 +18,7 @@ package struct ReplicationRules: Sendable {
         package var copiesExisting = false
         /// Whether objects that are encrypted with SSE-KMS are copied. Only a rule for a remote can turn it off.
         package var copiesKMSObjects = true
-        /// The remote's key for the copies of such objects.
+        /// The remote's key for the copies of such objects; empty for the key of the same name.
         package var replicaKeyID: [UInt8]?
 
         package var remoteDestination: RemoteDestination? {
@@ -62,6 +62,16 @@ package struct ReplicationRules: Sendable {
     package init(stored document: XMLElement) {
         let stored = XMLSchema.replication.rules(ofStored: document, parse: Self.rule)
         (rules, self.document, problems) = (stored.rules, stored.document, stored.problems)
+    }
+
+    /// Adds the rule of a site link, which sends everything. It is not part of `document`.
+    package init(_ own: ReplicationRules?, mirroringTo destination: RemoteDestination) {
+        let all = Rule(
+            isEnabled: true, priority: 0, bucket: Array(destination.bucket.utf8), copiesMarks: true,
+            remote: destination.remote, copiesExisting: true, replicaKeyID: [])
+        rules = (own?.rules ?? []) + [all]
+        document = own?.document ?? XMLElement(Array("ReplicationConfiguration".utf8))
+        problems = own?.problems ?? []
     }
 
     private static func rule(_ element: XMLElement) throws(S3Error) -> Rule {

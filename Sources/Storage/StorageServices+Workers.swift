@@ -51,7 +51,8 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: LifecycleWorker.item, byShard: true, limit: $2, eventLoop: eventLoop)
+                on: $0, from: $1, withItem: LifecycleWorker.item, or: S3Item.siteExpiry, byShard: true, limit: $2,
+                eventLoop: eventLoop)
         }
         return LifecycleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -91,7 +92,8 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(following: containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: $2, eventLoop: eventLoop)
+                on: $0, from: $1, withItem: ReplicationWorker.item, or: S3Item.sitePeer, byShard: true, limit: $2,
+                eventLoop: eventLoop)
         }
         return ReplicationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -113,6 +115,24 @@ extension StorageServices {
         return RuleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
             timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func site(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> SiteWorker {
+        let (eventLoop, selection) = (surroundings.group.next(), SiteWorker.Selection())
+        @Sendable func page(_ kind: TableKind, _ device: UInt16, _ first: PathHash, _ limit: Int)
+            -> EventLoopFuture<(tables: [TableHead], next: PathHash?)>
+        {
+            let (name, condition) = selection.current
+            return containers.tables(
+                kind, on: device, from: first, selectedAs: name, limit: limit, eventLoop: eventLoop, where: condition)
+        }
+        return SiteWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, selection: selection,
+            containers: TableSource(following: containers, rings, surroundings) { page(.container, $0, $1, $2) },
+            accounts: TableSource(containers, rings, surroundings) { page(.account, $0, $1, 64) })
     }
 
     static func snapshots(

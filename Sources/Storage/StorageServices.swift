@@ -57,6 +57,7 @@ package final class StorageServices: Sendable {
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
     private let rules: RuleWorker
+    private let site: SiteWorker?
     private let snapshots: SnapshotWorker
     private let fills: FillWorker
     private let usage: UsageWorker
@@ -96,6 +97,8 @@ package final class StorageServices: Sendable {
         package var foreignSources: (any ForeignSources)?
         /// Takes the records of what workers destroy.
         package var audit: (any AuditSink)?
+        /// Whether the node is in a cluster that can be linked with another site.
+        package var linksSites: Bool
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,
@@ -104,10 +107,12 @@ package final class StorageServices: Sendable {
             largeTransferBytes: Int? = nil, limits: StoreLimits = StoreLimits(),
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
             listeners: EventHub? = nil, foreignSources: (any ForeignSources)? = nil, audit: (any AuditSink)? = nil,
+            linksSites: Bool = false,
             mayShard: @escaping ShardWorker.Gate = { $0.makeSucceededFuture(true) }
         ) {
             self.listeners = listeners
             self.audit = audit
+            self.linksSites = linksSites
             self.foreignSources = foreignSources
             self.isSuspended = isSuspended
             self.mayShard = mayShard
@@ -214,6 +219,7 @@ package final class StorageServices: Sendable {
         bucketReplication = Self.bucketReplication(of: containers, rings, times, background)
         sharder = Self.sharder(of: containers, sharderRings, times, background)
         rules = Self.rules(of: containers, rings, times, background)
+        site = surroundings.linksSites ? Self.site(of: containers, rings, times, background) : nil
         snapshots = Self.snapshots(of: containers, rings, times, background)
         fills = Self.fills(of: containers, rings, times, background)
         usage = Self.usage(of: containers, rings, times, background)
@@ -245,6 +251,7 @@ package final class StorageServices: Sendable {
         inventory.use(settings, subjects: known)
         sweeper.use(settings)
         rules.use(known)
+        site?.use(settings, subjects: known)
         upgrades.use(known)
         bucketReplication.use(settings, subjects: known)
     }
@@ -255,7 +262,7 @@ package final class StorageServices: Sendable {
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
             sharder.control, rules.control, upgrades.control, snapshots.control, fills.control, usage.control,
-        ]
+        ] + (site?.controls ?? [])
     }
 
     /// - Returns: see `Updater.start`.
@@ -273,6 +280,7 @@ package final class StorageServices: Sendable {
         notifications.start()
         inventory.start()
         rules.start()
+        site?.start()
         upgrades.start()
         snapshots.start()
         fills.start()
@@ -306,6 +314,7 @@ package final class StorageServices: Sendable {
         notifications.stop()
         inventory.stop()
         rules.stop()
+        site?.stop()
         upgrades.stop()
         snapshots.stop()
         fills.stop()

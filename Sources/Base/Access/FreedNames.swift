@@ -30,9 +30,9 @@ struct FreedNames: Sendable {
     }
 
     /// Whether an entry of this bucket counts as removed.
-    func covers(_ entry: UserEntry) -> Bool {
-        entry.user.changed < horizon && !kept.contains(Self.fingerprint(of: entry))
-    }
+    func covers(_ entry: UserEntry) -> Bool { entry.user.changed < horizon && !keeps(entry.user.qualifiedName) }
+
+    func keeps(_ name: [UInt8]) -> Bool { kept.contains(Self.fingerprint(of: name)) }
 
     /// `nil` if no name can be freed.
     fileprivate static func nextMark(
@@ -47,7 +47,9 @@ struct FreedNames: Sendable {
         let all = users.index.buckets[bucket].values.compactMap { users.entries[$0] }
         let isNeeded = all.map { !$0.isRemoved || keepsTombstone(of: $0.user, in: users, now: now) }
         let removals = zip(all, isNeeded).filter { !$0.1 }.map { $0.0.user.changed }
-        guard let last = removals.filter({ $0 + Self.minAge <= now }).max() else { return nil }
+        // A linked site has to learn of a removal first.
+        let shared = min(now, users.siteHorizon ?? now)
+        guard let last = removals.filter({ $0 + Self.minAge <= shared }).max() else { return nil }
         let horizon = max(last + 1, users.freed[bucket]?.horizon ?? 0)
         let kept = zip(all, isNeeded).filter { $0.1 && $0.0.user.changed < horizon }.map { $0.0 }
         guard kept.count <= Self.maxKept, horizon < UserFile.maximumTime else { return nil }
@@ -71,13 +73,13 @@ struct FreedNames: Sendable {
         var mark = UserFile.User(
             account: account, name: PrincipalKind.group.name("\(bucket)".utf8), roles: [], created: horizon, changed: 0,
             generation: 0, key: [UInt8(ascii: "-")])
-        let list: [UInt8] = kept.flatMap { fingerprint(of: $0) }
+        let list: [UInt8] = kept.flatMap { fingerprint(of: $0.user.qualifiedName) }
         if !list.isEmpty { mark.groups = [ByteText.base64URL(list)] }
         return mark
     }
 
-    private static func fingerprint(of entry: UserEntry) -> [UInt8] {
-        Array(hasher.code(entry.user.qualifiedName).prefix(fingerprintLength))
+    private static func fingerprint(of name: [UInt8]) -> [UInt8] {
+        Array(hasher.code(name).prefix(fingerprintLength))
     }
 }
 

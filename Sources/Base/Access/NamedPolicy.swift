@@ -67,6 +67,7 @@ extension UserFile.User {
         if let terms { lines.append(terms.text) }
         if let provider { lines.append(provider.text) }
         lines += makerLines
+        if let site { lines.append(site.line) }
         return lines.reduce(key) { $0 + [UInt8(ascii: "\n")] + $1 }
     }
 
@@ -97,6 +98,8 @@ extension UserFile.User {
                 terms = read
             } else if let read = WebIdentityProvider(line) {
                 provider = read
+            } else if let read = SiteMark(line) {
+                site = read
             } else if !read(makerLine: line) {
                 return false
             }

@@ -142,6 +142,8 @@ package final class Signer: Sendable {
     package let keyTerms: AccessKeyTerms?
     /// Whether they sign with one of the `BucketRecoveryKeys`.
     package let isRecovery: Bool
+    /// Set for the linked site: the id of the one bucket that its key opens.
+    package let siteBucket: [UInt8]?
     /// It is OpenStack's identity service that knows him.
     package var isOfIdentityService: Bool { user == nil }
     /// Whether it is a user of the identity service, or an IAM user or role that a project has created.
@@ -158,9 +160,11 @@ package final class Signer: Sendable {
     /// Somebody whom an identity service knows; what he may do is in his identity.
     init(
         _ identity: Identity, accessKey: [UInt8], token: [UInt8]? = nil, secret: [UInt8], session: Session? = nil,
-        sessionPolicies: [[UInt8]] = [], denials: [NamedPolicy] = [], isRecovery: Bool = false
+        sessionPolicies: [[UInt8]] = [], denials: [NamedPolicy] = [], isRecovery: Bool = false,
+        siteBucket: [UInt8]? = nil
     ) {
         self.isRecovery = isRecovery
+        self.siteBucket = siteBucket
         self.denials = denials
         self.accessKey = accessKey
         self.token = token
@@ -200,6 +204,7 @@ package final class Signer: Sendable {
         policies = users.policies(of: user)
         denials = []
         isRecovery = false
+        siteBucket = nil
         let terms = session == nil ? user.accessKeys.first(where: { $0.id == accessKey })?.terms : nil
         keyTerms = terms
         let keyPolicy = terms?.policy ?? []

@@ -73,6 +73,7 @@ package final class UserDirectory: TokenVerifier {
     let linkSigner: MessageAuthenticator
     let linkKeys: SealedBox
     private let recoveryKeys: BucketRecoveryKeys
+    package let site: SiteAccess
     package let ledger = CredentialLedger()
     private let lifetime: UInt64
     private let state: ReadMostly<State>
@@ -100,6 +101,7 @@ package final class UserDirectory: TokenVerifier {
         linkSigner = MessageAuthenticator(key: clusterKey.derive("links"))
         linkKeys = clusterKey.box("link keys")
         recoveryKeys = BucketRecoveryKeys(clusterKey: clusterKey)
+        site = SiteAccess(clusterKey: clusterKey)
         lifetime = UInt64(clamping: max(1, tokenLifetime.components.seconds))
         let version = try store.version()
         state = ReadMostly(State(loaded: Loaded(try store.load(), version: version, revision: 0), lastCheck: now))
@@ -203,7 +205,7 @@ package final class UserDirectory: TokenVerifier {
         -> Signer
     {
         guard let token else {
-            if let signer = recoveryKeys.signer(id) { return signer }
+            if let signer = recoveryKeys.signer(id) ?? site.signer(id) { return signer }
             let stored = ChosenKeys.storedID(id, in: users)
             if let (user, secret) = users.signer(stored) {
                 let signer = Signer(user, of: users, accessKey: stored, token: nil, secret: secret, session: nil)

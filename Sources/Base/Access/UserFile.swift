@@ -42,6 +42,7 @@ package struct UserFile: Sendable {
         package var isOfProject = false
         /// See `setMaker(_:ofKey:)`.
         var makers: [[UInt8]: CredentialChain] = [:]
+        var site: SiteMark?
 
         package static let root = [UInt8(ascii: "/")]
 
@@ -330,10 +331,11 @@ package struct UserFile: Sendable {
     }
 
     /// A change is later than what it changes, also when it is made on a node whose clock is behind.
-    private func time(_ now: UInt64, of name: [UInt8]) -> UInt64 {
+    func time(_ now: UInt64, of name: [UInt8]) -> UInt64 {
         let bucket = Self.bucket(of: name)
         let horizon = max(freed[bucket]?.horizon ?? 0, removals[bucket] + 1)
-        return min(max(now, (entries[name]?.user.changed ?? 0) + 1, horizon), Self.maximumTime)
+        let next = entries[name].map { $0.user.changed + ($0.user.site == nil ? 1 : Self.siteStep) } ?? 1
+        return min(max(now, next, horizon), Self.maximumTime)
     }
 
     private static func generation() throws(Failure) -> UInt64 {

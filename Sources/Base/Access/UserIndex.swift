@@ -37,6 +37,8 @@ struct UserIndex: Sendable {
         case group(id: [UInt8])
         case attachedPolicy(name: [UInt8])
         case signOut(owner: [UInt8])
+        /// See `UserFile.User.SiteMark.origin`.
+        case origin([UInt8])
 
         fileprivate func prefix(in account: [UInt8]) -> [UInt8] {
             var key = account
@@ -53,6 +55,9 @@ struct UserIndex: Sendable {
             case .signOut(let owner):
                 key += ":o".utf8
                 key += owner
+            case .origin(let name):
+                key += ":r".utf8
+                key += name
             }
             key.append(UInt8(ascii: " "))
             return key
@@ -105,6 +110,7 @@ struct UserIndex: Sendable {
         var all: [Topic] = [.spelling(user.name)]
         for id in user.groups { all.append(.group(id: id)) }
         for policy in user.attachedCustom { all.append(.attachedPolicy(name: policy)) }
+        if let origin = user.site?.origin, origin != user.name { all.append(.origin(origin)) }
         if let signOut = user.signOut {
             all.append(.signOut(owner: signOut.owner))
             expiries[Self.key(ofExpiry: signOut.expiry) + name] = isPresent ? name : nil

@@ -8,7 +8,8 @@ package var clusterCommands: [any ParsableCommand.Type] {
         PolicyCommand.self,
         RebalanceCommand.self, WorkersCommand.self, ClockCommand.self, BenchCommand.self, BackupCommand.self,
         UpgradeCommand.self, UserCommand.self,
-        KeyCommand.self, RingCommand.self, SettingsCommand.self, RemoteCommand.self, ReplicationCommand.self,
+        KeyCommand.self, RingCommand.self, SettingsCommand.self, SiteCommand.self, RemoteCommand.self,
+        ReplicationCommand.self,
         VerifyCommand.self, DoctorCommand.self, ObjectCommand.self, AuditCommand.self, LimitCommand.self,
         QuotaCommand.self, AccessCommand.self, SpaceUsageCommand.self,
     ]

@@ -12,6 +12,7 @@ package import Membership
 import NIOCore
 import NIOPosix
 package import Proxy
+import ProxyRouter
 import Ring
 package import Storage
 import StorageWire
@@ -270,6 +271,7 @@ package final class Member: Sendable {
         if let proxy {
             storage.handler.usesProxy { proxy.oldestRings }
             users.onChange { proxy.users.reload() }
+            proxy.application.cluster.value = ClusterControls(self.map)
             proxy.users.projectSignIn = SwiftSignInCall.service(map: self.map, calls: calls)
             try parts.start("credential ledger") {
                 try LedgerService(users: proxy.users, member: context, clock: process.clock.forServices, logger: logger)
@@ -398,6 +400,12 @@ package final class Member: Sendable {
             try AtomicFile.update(RingFile.encode(builder.ring()), at: directory.file("\(name).ring.gz"), usesReserve: false)
             writtenRings.withLock { $0[name] = builder.version }
         }
+    }
+}
+
+extension ClusterControls {
+    fileprivate init(_ map: MapService) {
+        self.init(settings: { map.map?.settings ?? [:] }, change: { _ = try MapChanger(map).change(.changeSettings($0)) })
     }
 }
 

@@ -36,6 +36,7 @@ package final class ProxyAssembly: Sendable {
     private let settings: Mutex<SettingsInForce>
     private let policies: Mutex<[StoragePolicy]>
     private let api: Gateway
+    private let objectKeys: ObjectKeys
     private let logger: Logger
 
     /// What it has cached of buckets.
@@ -89,7 +90,9 @@ package final class ProxyAssembly: Sendable {
             audit: frontend.audit, bufferBytes: buffers.limit, logJournal: logJournal)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
+        self.objectKeys = objectKeys
         api.signIns.allow(freeAttempts: settings.signInAttempts)
+        api.users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?.secret
         let digestLanes = DigestLanes(
             workers, maxWorkers: System.coreCount / 2, patience: .milliseconds(12),
             takesSHA256: getenv("RINGFORT_TEST_SHA_LANES") == nil ? nil : true)
@@ -170,6 +173,7 @@ package final class ProxyAssembly: Sendable {
         }
         let cluster = rings.cluster(nodes)
         api.signIns.allow(freeAttempts: settings.signInAttempts)
+        users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?.secret
         inUse.add(cluster, version: rings.version)
         policies.withLock { $0 = cluster.policies }
         for loop in loops {

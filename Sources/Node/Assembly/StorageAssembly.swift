@@ -65,7 +65,7 @@ package final class StorageAssembly: Sendable {
                 nodes: nodes, group: process.group, background: process.background, repairs: process.repairs,
                 processor: process.processor, workers: workers, clock: clock.forStore,
                 tieBreak: tieBreak, objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
-                listeners: listeners, foreignSources: sources, audit: audit)
+                listeners: listeners, foreignSources: sources, audit: audit, linksSites: member != nil)
         ) { request, call in
             if case .nodeCall(let message) = request, let reply = leases.reply(to: message, now: call.eventLoop.now) {
                 return call.reply(reply)

@@ -1,4 +1,4 @@
-import Access
+package import Access
 import LocalNode
 import Logging
 import NIOCore
@@ -21,6 +21,17 @@ package final class ReplicationClient {
 
     package func reports() throws -> [ReplicationReport] {
         try wait { loop in loop.future { try await ReplicationReport.all(loop) } }
+    }
+
+    package func siteStatus() throws -> SiteStatus? {
+        try wait { [keys] loop in
+            loop.objectKeys = keys
+            return loop.future { try await SiteStatus.read(loop) }
+        }
+    }
+
+    package func survey(users: UserFile, settings: [String: String]) throws -> SiteSurvey {
+        try SiteSurvey(proxy.loop, users: users, settings: settings)
     }
 
     package func compare(

@@ -107,7 +107,9 @@ package final class ContainerFacts: Sendable {
         logging = head.logging
         auditsObjects = head.value(of: "X-Container-Meta-Audit-Objects")?.isTrueValue ?? false
         notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }
-        replicationItem = ParsedOnce(S3Item.replication, of: head) { $0.replication }
+        replicationItem =
+            ParsedOnce(S3Item.siteLink, of: head) { $0.appliedReplication }
+            ?? ParsedOnce(S3Item.replication, of: head) { $0.replication }
         peers = ReplicationPeers(of: head)
         isSecondSite = peers.precede(hash)
         hasVersions = head.value(of: "X-Versions-Enabled") != nil

@@ -81,7 +81,7 @@ package final class EventSource: Sendable {
     func deletionDestinations(of key: [UInt8]) -> [RemoteDestination] {
         guard let replication, !origin.isLifecycle else { return [] }
         return replication.remoteDestinations.filter {
-            peers?[$0] != nil && replication.firstRule(for: key, to: $0) != nil
+            (peers?[$0] != nil || $0.isLinkedSite) && replication.firstRule(for: key, to: $0) != nil
         }
     }
 
@@ -218,8 +218,12 @@ extension EventSource.Subject {
 
 extension ContainerFacts {
     /// `nil` if the bucket has neither rules nor listeners.
-    func events(by origin: @autoclosure () -> EventSource.Origin, isWatched: Bool = false) -> EventSource? {
+    ///
+    /// - Parameter notifies: false for a change that the linked site has announced already.
+    func events(by origin: @autoclosure () -> EventSource.Origin, isWatched: Bool = false, notifies: Bool = true)
+        -> EventSource?
+    {
         guard notifications != nil || replication != nil || isWatched else { return nil }
-        return EventSource(notifications, origin(), replication, peers: peers)
+        return EventSource(notifies ? notifications : nil, origin(), replication, peers: peers)
     }
 }

@@ -136,7 +136,7 @@ package final class KnownSigners {
         _ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revisions: Revisions, now: UInt64
     ) {
         guard let signed = requester.signature?.whole, let user = requester.user, let signer = user.signer,
-            !signer.isRecovery,
+            !signer.isRecovery, signer.siteBucket == nil,
             // Another node has to be asked again and again whether they still exist.
             !signer.isOfIdentityService || gateway.users.distantIdentity == nil
         else { return }

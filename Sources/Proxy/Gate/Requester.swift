@@ -99,7 +99,7 @@ extension Requester {
     ///
     /// - Parameters:
     ///   - token: of the session that the access key belongs to, if any.
-    ///   - acceptsRecovery: whether `BucketRecoveryKeys` count.
+    ///   - acceptsRecovery: whether `BucketRecoveryKeys` and the keys of a site link count.
     package init(
         verifying signature: S3Signature, token: [UInt8]?, from exchange: HTTPExchange, _ gateway: Gateway,
         acceptsRecovery: Bool = false
@@ -123,7 +123,7 @@ extension Requester {
         do { try gateway.verify(signature, of: signer, from: exchange) } catch {
             throw Refusal(error: error, signIn: FailedSignIn(reason: error.code.rawValue, signer: signer))
         }
-        guard acceptsRecovery || !signer.isRecovery else {
+        guard acceptsRecovery || !signer.isRecovery && signer.siteBucket == nil else {
             throw Refusal(error: S3Error(.accessDenied), signIn: FailedSignIn(reason: "AccessDenied", signer: signer))
         }
         let policies: CallerPolicies?

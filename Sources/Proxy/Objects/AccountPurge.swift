@@ -30,6 +30,7 @@ package struct AccountPurge {
     /// What makes a bucket pass deletions on, and for how many seconds a worker may still act on it once it is removed.
     private static let forwarding: [(item: [UInt8], seconds: Int64)] = [
         (TableHead.syncTo, 65), (S3Item.replicationStarts, 25), (S3Item.replication, 0),
+        (S3Item.sitePeer, 25), (S3Item.siteLink, 0),
     ]
 
     package init(_ loop: ProxyLoop, account: [UInt8]) {

@@ -1,4 +1,5 @@
 import Access
+package import Daemon
 package import HTTPServer
 import IAM
 package import NIOCore
@@ -18,6 +19,8 @@ package final class ProxyRouter: HTTPApplication {
     private let health: HealthProbe.Source?
 
     package let dashboard = DashboardRedirect()
+    /// Set on a node with a cluster map, so that another site can link itself with it.
+    package let cluster = SharedFunction<ClusterControls>()
 
     /// The routes of the S3 and Swift APIs.
     package static var routes: Set<RouteDescription> { Set(S3Entry.routes + SwiftEntry.routes) }
@@ -57,6 +60,7 @@ package final class ProxyRouter: HTTPApplication {
         if let internalHandler, head.withPathAndQuery({ $0.starts(with: Self.internalPath) }),
             !isAboutBucket(head, loop)
         {
+            if SiteEntry.isMeant(by: head) { return SiteEntry.accept(head, loop, exchange, gateway, cluster.value) }
             return internalHandler(head, exchange)
         }
         if head.withPathAndQuery({ $0.count == 1 }), loop.settings?.hostNames == nil, !isAboutBucket(head, loop),
@@ -186,7 +190,9 @@ private final class LoopRouter: @unchecked Sendable {
             bound.eventLoop.execute { [self] in
                 let (loop, waiting) = bound.value
                 waiting.end {
-                    guard isAnswered else { return swift.refuse(OperationError.noIdentityService, head, loop, exchange) }
+                    guard isAnswered else {
+                        return swift.refuse(OperationError.noIdentityService, head, loop, exchange)
+                    }
                     // There may be another one: that of a service.
                     return accept(head, loop, exchange)
                 }

@@ -13,7 +13,7 @@ FILES = {str(path.relative_to(SOURCES)): path.read_text() for path in SOURCES.rg
 
 CONNECTS = re.compile(
     r"\b(HTTPClient|HTTPDispatcher|Webhook|OutboundRequest|BrokerConnection|LDAPConnection|SMTPServer|OVSDBClient"
-    r"|S3Client|PQconnectdbParams)\("
+    r"|S3Client|SiteCall|PQconnectdbParams)\("
 )
 # The finding that reports each connection's failure, by the start of its file's path.
 CHECKED = {
@@ -33,6 +33,7 @@ CHECKED = {
     "Proxy/Gateway/IssuerKeys": "web-identity-unavailable",
     "Proxy/Loop/Events/EventCourier": "notification-target-failing",
     "Proxy/Values/Settings/NotificationTargets": "notification-target-failing",
+    "Proxy/Workers/Sites/": "site-link-down",
     "Proxy/Workers/Sync/": "worker-failing",
 }
 # Libraries, and commands, which print their own errors.

@@ -106,6 +106,8 @@ import Throttling
         "SnapshotWorker": .unneeded(because: "It frees what deletions have left, and no policy may stop a schedule."),
         "FillWorker": .unneeded(because: "It copies into a bucket what that already shows."),
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
+        "SiteWorker": .unneeded(because: "An operator links the sites, and the policies travel with the objects."),
+        "SiteExchange": .unneeded(because: "It exchanges users and settings, and no object."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),
         "FencedRecords": .unneeded(because: "It finishes writes and expiries that the gate has admitted."),

@@ -37,6 +37,7 @@ package struct StoreChecks: Sendable {
         cluster("slash-keys") { try SlashKeys.findings($0.workers()) },
         cluster("repair") { try PausedRepair.findings($0.workers()) },
         cluster("replication", every: .seconds(60)) { try ReplicationHealth.examine(map: $0.map, data: $0.data) },
+        cluster("site-link", every: .seconds(15)) { try SiteHealth.findings(map: $0.map, data: $0.data) },
         cluster("transfers", every: .seconds(300)) { try UnfinishedTransfers.findings(data: $0.data) },
         cluster("open-defaults", every: .seconds(300)) {
             try OpenDefaults(map: $0.map, data: $0.data).findings(users: $0.users(), nodes: $0.diagnoses())

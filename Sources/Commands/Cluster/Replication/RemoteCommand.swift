@@ -122,7 +122,8 @@ struct RemoteCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
-            let remotes = try Remote.all(in: options.ask { try $0.map() }.settings).values.sorted { $0.name < $1.name }
+            let remotes = try Remote.all(in: options.ask { try $0.map() }.settings).values.filter { $0.site == nil }
+                .sorted { $0.name < $1.name }
             guard !options.json else {
                 return print(JSONValue(fields: ["remotes": remotes.map(Self.json)]).text)
             }
@@ -158,7 +159,8 @@ struct RemoteCommand: ParsableCommand {
         var force = false
 
         func run() throws {
-            guard try options.ask({ try $0.newestMap() }).settings[Remote.settingPrefix + name] != nil else {
+            let setting = Remote.settingPrefix + name
+            guard setting != SiteLink.setting, try options.ask({ try $0.newestMap() }).settings[setting] != nil else {
                 throw CommandError("there is no remote \(name): `ringfort remote list` shows them")
             }
             let users = force ? [] : try ReplicationClient(data: options.data).reports().filter { $0.remote == name }

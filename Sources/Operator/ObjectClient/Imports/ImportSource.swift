@@ -7,7 +7,7 @@ package struct ImportSource: Sendable {
     let store: any SourceStore
     /// Tells it from other stores: MinIO's deployment id if the key may read that, and otherwise the address.
     let identity: String
-    let isMinIO, isAmazon: Bool
+    let isMinIO, isAmazon, isRingfort: Bool
     /// `nil` if the key may not list them.
     let buckets: [ObjectEntry]?
 
@@ -25,6 +25,7 @@ package struct ImportSource: Sendable {
         let isMinIO = response?.header("Server")?.hasPrefix("MinIO") == true || owner?.string("ID") == Self.minIOOwner
         self.isMinIO = isMinIO
         isAmazon = response?.header("Server") == "AmazonS3" || client.endpoint.url.host.hasSuffix(".amazonaws.com")
+        isRingfort = response?.header("X-Trans-Id") != nil
         buckets = listing == nil ? nil : try client.buckets()
         let info = isMinIO ? try MinIOAdmin(client).readIfAvailable("info") : nil
         identity = info?["deploymentID"]?.string ?? client.endpoint.url.authority
@@ -35,6 +36,7 @@ package struct ImportSource: Sendable {
         identity = volume.deploymentID
         isMinIO = true
         isAmazon = false
+        isRingfort = false
         buckets = volume.buckets
     }
 

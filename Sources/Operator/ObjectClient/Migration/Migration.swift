@@ -581,10 +581,7 @@ package struct Migration {
 
     private mutating func moveIdentities() throws {
         guard options.buckets.isEmpty, !options.skipped.contains(.users) else { return }
-        guard let minIO = source.minIO else {
-            if !isComparing { report.unchecked.append("users and keys, which only a MinIO gives out") }
-            return
-        }
+        guard let minIO = source.minIO else { return try moveUsersOfRingfort() }
         progress.begin("Users")
         do {
             let identities = try minIO.identities()
@@ -597,14 +594,7 @@ package struct Migration {
             guard !identities.users.isEmpty || lost <= options.objects.maxDeletions ?? 1 else {
                 throw CommandError("the source has no users. If that is right, pass --max-delete \(lost)")
             }
-            let inUse = bucketsInUse().map(\.bucket)
-            try sync(items.phases) { _, item in
-                let opened = try item.newlyOpened(among: inUse)
-                guard let first = opened.first else { return nil }
-                return "held back, because it would give access to others' objects in \(opened.abridged). To allow "
-                    + "that, pass --adopt \(first)\(opened.count > 1 ? " and the others" : ""). Otherwise pass "
-                    + "--skip users, or migrate into another account."
-            }
+            try sync(identities: items.phases)
             guard !isComparing else { return }
             report.foreignUsers = try items.foreignUsers()
             report.notMoved += identities.notes + identities.changedMeanings + (try minIO.serverNotes())
@@ -613,6 +603,41 @@ package struct Migration {
             let reason =
                 "\(error)" + (isRefused ? " (Use an administrator's key at both stores, or --skip users.)" : "")
             note(ImportFinding(kind: .failed, name: "users", reason: reason))
+        }
+    }
+
+    /// Users keep their ids, and so their account.
+    private mutating func moveUsersOfRingfort() throws {
+        do {
+            guard let other = source.client, source.isRingfort,
+                let users = try RingfortIdentities(from: other, to: client, record: record),
+                try other.account() == account.text
+            else {
+                let reason =
+                    "users and keys, which move only from a MinIO, or between Ringforts with the root user's keys"
+                if !isComparing { report.unchecked.append(reason + " of accounts with the same name") }
+                return
+            }
+            progress.begin("Users")
+            guard !users.isEmpty || users.deletedCount <= options.objects.maxDeletions ?? 1 else {
+                throw CommandError("the source has no users. If that is right, pass --max-delete \(users.deletedCount)")
+            }
+            try sync(identities: users.phases)
+            guard !isComparing, !users.hidden.isEmpty else { return }
+            report.unchecked.append("the users with more rights than your key (\(users.hidden.abridged))")
+        } catch  where !endsRun(error) {
+            note(ImportFinding(kind: .failed, name: "users", reason: "\(error)"))
+        }
+    }
+
+    private mutating func sync(identities phases: [[MigrationItem]]) throws {
+        let inUse = bucketsInUse().map(\.bucket)
+        try sync(phases) { _, item in
+            let opened = try item.newlyOpened(among: inUse)
+            guard let first = opened.first else { return nil }
+            return "held back, because it would give access to others' objects in \(opened.abridged). To allow "
+                + "that, pass --adopt \(first)\(opened.count > 1 ? " and the others" : ""). Otherwise pass "
+                + "--skip users, or migrate into another account."
         }
     }
 

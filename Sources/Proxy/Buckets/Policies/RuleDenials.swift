@@ -73,6 +73,12 @@ struct RuleDenials {
         }
     }
 
+    /// For a site link. It is the operator's, and takes the policies along.
+    init(unboundIn source: TableHead, now: Timestamp) {
+        (kind, self.source, self.now) = (.replication, source, now)
+        (author, sourcePolicy, subject) = (.owner(of: source.account), nil, nil)
+    }
+
     /// The first of some actions that is denied.
     ///
     /// - Parameters:

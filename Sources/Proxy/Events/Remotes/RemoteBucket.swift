@@ -55,7 +55,37 @@ final class RemoteBucket {
     private static let refusalLifetime = TimeAmount.minutes(10)
     private static let checkTimeout = Duration.seconds(15)
 
-    init(
+    private init(_ loop: ProxyLoop, _ remote: Remote, _ signer: RequestSigner, name: String) {
+        self.loop = loop
+        self.remote = remote
+        self.signer = signer
+        self.name = name
+        budget = RemoteBudget(loop.executor)
+    }
+
+    /// The copy of a bucket at the linked site.
+    convenience init(_ loop: ProxyLoop, _ link: SiteLink, account: [UInt8], bucket: [UInt8], id: [UInt8]) {
+        let pair = link.secret.pair(account: account, bucketID: id)
+        let signer = RequestSigner(accessKey: pair.accessKey, secretKey: pair.secretKey, region: link.remote.region)
+        self.init(loop, link.remote, signer, name: S3Escaping.path(bucket))
+    }
+
+    convenience init(
+        _ loop: ProxyLoop, _ destination: RemoteDestination, of bucket: TableHead, in remotes: [String: Remote]
+    )
+        throws(ReplicationFailure)
+    {
+        guard destination.isLinkedSite else {
+            try self.init(loop, destination, for: bucket.account, in: remotes)
+            return
+        }
+        guard let link = SiteLink(among: remotes, loop.objectKeys), let id = bucket.siteID else {
+            throw ReplicationFailure(.unavailable, "this site is not linked")
+        }
+        self.init(loop, link, account: bucket.account, bucket: bucket.container, id: id)
+    }
+
+    convenience init(
         _ loop: ProxyLoop, _ destination: RemoteDestination, for account: [UInt8], in remotes: [String: Remote]
     ) throws(ReplicationFailure) {
         // One message for both, so that an account cannot find out which remotes others have.
@@ -65,11 +95,7 @@ final class RemoteBucket {
         guard let signer = remote.signer(loop.objectKeys) else {
             throw ReplicationFailure(.unavailable, "the remote's credentials cannot be decrypted")
         }
-        self.loop = loop
-        self.remote = remote
-        self.signer = signer
-        budget = RemoteBudget(loop.executor)
-        name = destination.bucket
+        self.init(loop, remote, signer, name: destination.bucket)
     }
 
     /// Brings `encryption` up to date, if `isNeeded`. A remote that refuses the request counts as having no default.

@@ -15,6 +15,7 @@ extension AccessDecision {
         let bucket = access.action.precedesBucket ? nil : try facts.need(facts.bucket, .bucket)
         guard bucket?.policy != nil || requester.policies != nil, let name = access.name else { return .silent }
         if requester.isRecovery, bucket?.isOpen(toRecovery: true) == true { return .silent }
+        if requester.isLinkedSite { return .silent }
         let conditions = try storedConditions(access, name, bucket, requester, facts)
         let action = (access.action.isPrivileged ? PolicyQuestion.privilegedPrefix : "s3:") + name
         func question(by principal: PolicyCaller?) -> PolicyQuestion { question(by: principal, about: action) }

@@ -9,6 +9,7 @@ extension Gate {
     var hasLimits: Bool {
         (request.loop.settings?.traffic != nil || request.loop.settings?.rateLimits != nil
             || request.bucket?.trafficLimit != nil || request.bucket?.auditsObjects == true) && !requester.isRecovery
+            && !requester.isLinkedSite
     }
 
     /// Waits for the limits on what the path names.

@@ -34,13 +34,16 @@ package final class ObjectPermit {
         let (call, loop) = (request.call, request.loop)
         // In a bucket that is open already, a version that a recovery brings back is neither announced nor sent back.
         let isRecovery = request.requester.isRecovery
+        // The linked site has admitted its changes, and announced them.
+        let isLinkedSite = (bucket.quotas != nil || bucket.replication != nil) && request.requester.isLinkedSite
         let isWatched = loop.listeners?.watches(target.container, in: target.account) ?? false
         let keepsEncryption = isRecovery && call.replica?.description.keepsEncryption == true
         plan = WritePlan(
             target, admittedBy: bucket, isS3: call.api == .s3,
             encryption: keepsEncryption ? loop.requiredEncryption(in: access.account) : bucket.encryption,
-            quotaCheck: bucket.quotas != nil && !request.isRead ? request.sharedQuotaCheck() : nil,
-            events: isRecovery ? nil : bucket.events(by: request.eventOrigin, isWatched: isWatched),
+            quotaCheck: bucket.quotas != nil && !request.isRead && !isLinkedSite ? request.sharedQuotaCheck() : nil,
+            events: isRecovery
+                ? nil : bucket.events(by: request.eventOrigin, isWatched: isWatched, notifies: !isLinkedSite),
             notifiesListeners: !isRecovery, replicaOrigin: call.replicaOrigin, replica: call.replica,
             actor: bucket.hasVersions ? request : nil)
     }

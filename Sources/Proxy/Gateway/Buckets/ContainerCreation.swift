@@ -18,7 +18,9 @@ struct ContainerCreation {
         // Replicas that lack the container create it when they hear of this, and have to create the same.
         let isNamed = policy != UpdateTable.anyPolicy
         if state.isLive, let old = state.head?.policy {
-            return try await put(isNamed ? policy : old, metadata, state, acceptsOtherPolicy: !isNamed)
+            return try await put(
+                isNamed ? policy : old, state.head?.checkingSiteLink(metadata) ?? metadata, state,
+                acceptsOtherPolicy: !isNamed)
         }
         let new = isNamed ? policy : loop.cluster.defaultPolicy.index
         // Some proxies may still have the deleted container in their cache.
@@ -27,7 +29,7 @@ struct ContainerCreation {
             throw OperationError(.conflict, "The container recently had a storage policy with a different consistency")
         }
         try await createAccount()
-        let isNew = try await put(new, metadata, state, acceptsOtherPolicy: !isNamed)
+        let isNew = try await put(new, joiningSiteLink(metadata), state, acceptsOtherPolicy: !isNamed)
         // After this no object goes where the deleted container had its own.
         if isNew, previous != nil { await request.sleep(ContainerFactsCache.lifetime) }
         return isNew
@@ -35,7 +37,19 @@ struct ContainerCreation {
 
     func update(_ metadata: [ObjectHead.Header], after state: TableState) async throws {
         defer { forgetCachedFacts() }
+        let metadata = try state.head?.checkingSiteLink(metadata) ?? metadata
         _ = try isNew(after: try await ContainerChanges(loop, table).post(metadata: metadata, state: state))
+    }
+
+    /// While the site is linked, a new bucket queues its changes from the first one.
+    private func joiningSiteLink(_ metadata: [ObjectHead.Header]) -> [ObjectHead.Header] {
+        guard let terms = loop.settings?.siteTerms, table.account != LeftSegments.account else { return metadata }
+        let given = metadata.filter { $0.name != S3Item.versioning || $0.value.equals("True") }
+        let head = TableHead(
+            account: table.account, container: table.container, policy: 0, created: .never, put: .never,
+            metadata: given.map { TableHead.Item(name: $0.name, value: $0.value, timestamp: .never) })
+        guard head.obstacleToSiteLink == nil else { return metadata }
+        return given + head.itemsForSiteLink(id: loop.timestamps.next(), keepDays: terms.keepDays)
     }
 
     /// A container that the store keeps for itself, which is created when it is first needed.

@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import Ring
 import StorageWire
@@ -14,6 +15,7 @@ final class ContainerDeletion {
 
     private static let maxAttempts = 4
     private static let page = 100
+    private static let siteTimeout = TimeAmount.seconds(20)
     private static let hasSnapshots = OperationError(.conflict, "The bucket has snapshots. Delete them first.")
 
     private var request: ProxyRequest { permit.request }
@@ -42,6 +44,7 @@ final class ContainerDeletion {
     /// False if it has to begin again.
     private func attempt() async throws -> Bool {
         let (head, pending) = try await listPending()
+        if closure == nil { try await awaitLinkedSite(of: head) }
         if head.base != nil, pending.isEmpty, closure == nil { try await leaveBase(head) }
         // The writes to an eventual container do not ask a majority whether it is closed.
         if !loop.cluster.isEventual(head.policy) {
@@ -65,6 +68,19 @@ final class ContainerDeletion {
         guard head.snapshots.visible.isEmpty else { throw Self.hasSnapshots }
         guard page.rows.allSatisfy(\.isPending) else { throw OperationError(.conflict) }
         return (head, page.rows)
+    }
+
+    /// The backlog ends with the bucket. If the linked site has not deleted the last versions, the bucket comes back.
+    private func awaitLinkedSite(of head: TableHead) async throws {
+        guard let destination = head.siteDestination, head.storedItem(S3Item.sitePeer) != nil,
+            request.requester.signer?.siteBucket == nil
+        else { return }
+        let query = ListTable(table: table.address(0), limit: 1, prefix: BacklogEntry.prefix(of: destination))
+        let deadline = loop.eventLoop.now + Self.siteTimeout
+        while loop.eventLoop.now < deadline, try await !loop.replicas.page(table, query).rows.isEmpty {
+            await loop.sleep(.milliseconds(100))
+            try request.checkConnected()
+        }
     }
 
     private func close() async throws {

@@ -46,6 +46,7 @@ struct TransferPlan {
             }
         }
         if head.storedItem(S3Item.replication) != nil { refuse("It is replicated: delete its replication rules.") }
+        if head.storedItem(S3Item.siteLink) != nil { refuse("It is shared with a linked site: unlink that first.") }
         if head.storedItem(TableHead.syncTo) != nil { refuse("It is synced: remove X-Container-Sync-To.") }
         if head.snapshots.isUnreadable { refuse("Its list of snapshots is damaged: run `ringfort bucket repair`.") }
         if let until = head.snapshots.snapshots.compactMap(\.lockedUntil).max(), now < until {

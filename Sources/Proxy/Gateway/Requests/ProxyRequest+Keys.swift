@@ -10,7 +10,9 @@ extension ProxyRequest: KeyUser {
         guard case .success(let key) = response else { return noteRefusal(of: facts, query) }
         guard let facts, facts.id == key.id else { throw .unavailable }
         // A temporary URL or a form acts for no user, whatever token comes with it.
-        guard !facts.mayBeUsed(by: requester.pass == nil ? identity : nil), !requester.isRecovery else { return }
+        guard !facts.mayBeUsed(by: requester.pass == nil ? identity : nil), !requester.isRecovery,
+            !requester.isLinkedSite
+        else { return }
         noteRefusal(of: facts, query)
         throw .privateKey
     }

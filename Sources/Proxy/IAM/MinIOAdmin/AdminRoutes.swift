@@ -70,5 +70,8 @@ struct AdminRoute: Sendable {
         "GET info-access-key": AdminRoute(AdminKeys.get, sealing: .response),
         "POST update-service-account": AdminRoute(AdminKeys.update, sealing: .request, status: .noContent),
         "DELETE delete-service-account": AdminRoute(AdminKeys.remove, status: .noContent),
+
+        "GET ringfort-users": AdminRoute(AdminMigration.export, sealing: .response),
+        "PUT ringfort-users": AdminRoute(AdminMigration.write, sealing: .request),
     ]
 }

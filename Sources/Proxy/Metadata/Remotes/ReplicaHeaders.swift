@@ -113,7 +113,10 @@ struct ReplicaHeaders {
     /// - Parameter bucketDefault: of the remote bucket. Any other request would override it.
     func encryptionHeaders(keyID: [UInt8]?, bucketDefault: RemoteEncryption?) -> [MetadataItem] {
         guard let encryption else { return [] }
-        if case .named = encryption, let keyID { return RemoteEncryption(method: "aws:kms", keyID: keyID).headers }
+        if case .named(let name) = encryption, let keyID {
+            let own = name.isEmpty || name == Encryption.ownKeyName ? nil : name
+            return RemoteEncryption(method: "aws:kms", keyID: keyID.isEmpty ? own : keyID).headers
+        }
         // `aws:kms` without a key is no stronger at a Ringfort, and at Amazon it locks out readers of other accounts.
         return (bucketDefault ?? RemoteEncryption(method: "AES256")).headers
     }

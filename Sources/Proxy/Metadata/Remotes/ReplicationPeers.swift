@@ -13,6 +13,9 @@ package struct ReplicationPeers: Equatable, Sendable {
             let pair = String(decoding: word, as: UTF8.self).split(separator: "=")
             if pair.count == 2 { ids[String(pair[0])] = String(pair[1]) }
         }
+        if let site = bucket.siteDestination {
+            self[site] = bucket.storedItem(S3Item.sitePeer).map { String(decoding: $0, as: UTF8.self) }
+        }
     }
 
     package subscript(destination: RemoteDestination) -> String? {
@@ -22,7 +25,9 @@ package struct ReplicationPeers: Equatable, Sendable {
 
     /// The bucket's metadata item, without destinations that its rules no longer name.
     package func item(for rules: ReplicationRules) -> ObjectHead.Header {
-        let words = rules.remoteDestinations.compactMap { name in self[name].map { "\(name)=\($0)" } }
+        let words = rules.remoteDestinations.filter { !$0.isLinkedSite }.compactMap { name in
+            self[name].map { "\(name)=\($0)" }
+        }
         return ObjectHead.Header(name: S3Item.replicationPeers, value: Array(words.joined(separator: " ").utf8))
     }
 

@@ -40,6 +40,9 @@ enum S3Versioning {
                 .invalidBucketState,
                 "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.")
         }
+        guard isEnabled || state.head?.isLinked != true else {
+            throw S3Error(.invalidBucketState, TableHead.needsVersioning)
+        }
         try await permit.update([item(isEnabled: isEnabled)], after: state)
         await permit.waitForCaches()
         return request.response(.ok)

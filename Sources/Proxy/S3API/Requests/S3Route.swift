@@ -133,7 +133,9 @@ final class S3Route: Sendable {
     }
 
     private func home(of request: ProxyRequest) throws(S3Error) -> [UInt8] {
-        guard let home = request.requester.home, !request.requester.isRecovery else { throw S3Error(.accessDenied) }
+        guard let home = request.requester.home, !request.requester.isRecovery, !request.requester.isLinkedSite else {
+            throw S3Error(.accessDenied)
+        }
         return home
     }
 
@@ -142,7 +144,7 @@ final class S3Route: Sendable {
         let name = call.address.bucket ?? []
         var found = request.gate.cachedBucket(named: name)
         if found == nil { found = try await SnapshotAccess(request).bucket(named: name) }
-        guard var bucket = found else { throw OperationError(.notFound) }
+        guard var bucket = found, request.requester.mayEnter(bucket) else { throw OperationError(.notFound) }
         if call.headerGroups.namesSnapshot { bucket = try await TigrisHeaders.view(of: bucket, for: request) }
         call.bucketForCORS = bucket
         // Ahead of any decision, so that another site's replication waits, and takes no refusal for final.

@@ -16,6 +16,8 @@ package struct Remote: Equatable, Sendable {
     package let rateLimit: Int?
     /// Whether a version that is deleted there by its id is deleted here too, if the rules go in both directions.
     package var sharesDeletes = false
+    /// Set for the remote of a `SiteLink`.
+    package let site: SiteLink.Terms?
     let server: StoreURL
     private var sealedCredentials: [UInt8]
 
@@ -25,9 +27,10 @@ package struct Remote: Equatable, Sendable {
 
     /// Errors never repeat the URL or the credentials.
     package init(
-        name: String, url: String, region: String, accounts: [String]?, allowsUnencrypted: Bool, rateLimit: Int? = nil
+        name: String, url: String, region: String, accounts: [String]?, allowsUnencrypted: Bool, rateLimit: Int? = nil,
+        site: SiteLink.Terms? = nil
     ) throws(SettingError) {
-        guard RemoteDestination.isRemoteName(name.utf8) else {
+        guard site == nil ? RemoteDestination.isRemoteName(name.utf8) : name == RemoteDestination.linkedSite else {
             throw SettingError("the name of a remote has up to 63 lower-case letters, digits and hyphens")
         }
         guard let page = WebPage(url.utf8), page.path == [UInt8(ascii: "/")] else {
@@ -40,6 +43,7 @@ package struct Remote: Equatable, Sendable {
             throw SettingError("a rate limit is from 64KiB to 1TiB a second, or 0 for none")
         }
         self.name = name
+        self.site = site
         self.rateLimit = rateLimit
         self.region = region
         self.accounts = accounts
@@ -88,10 +92,11 @@ package struct Remote: Equatable, Sendable {
 
     /// The value of its setting.
     package var stored: String {
-        JSONValue(fields: [
+        let fields = JSONValue(fields: [
             "url": url, "region": region, "accounts": accounts, "allow_unencrypted": allowsUnencrypted,
             "rate_limit": rateLimit, "share_deletes": sharesDeletes, "credentials": sealedCredentials,
-        ]).text
+        ])
+        return (site.map { fields.adding(["site": $0]) } ?? fields).text
     }
 
     private init(name: String, stored: JSONValue) throws {
@@ -100,7 +105,8 @@ package struct Remote: Equatable, Sendable {
         guard stored["accounts"] != nil else { throw object.invalid("accounts") }
         try self.init(
             name: name, url: object["url"], region: object["region"], accounts: object["accounts"],
-            allowsUnencrypted: object["allow_unencrypted", default: false], rateLimit: object["rate_limit"])
+            allowsUnencrypted: object["allow_unencrypted", default: false], rateLimit: object["rate_limit"],
+            site: object["site"])
         sharesDeletes = try object["share_deletes", default: false]
         sealedCredentials = try object["credentials"]
     }

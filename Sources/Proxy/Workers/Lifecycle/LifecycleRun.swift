@@ -160,7 +160,9 @@ final class LifecycleRun {
 
     /// Whether it is the same bucket, with the same settings that decide what may be removed.
     private func hasSameSettings(_ current: TableHead) -> Bool {
-        let (head, items) = (facts.head, [S3Item.lifecycle, S3Item.lock, S3Item.replication])
+        let (head, items) = (
+            facts.head, [S3Item.lifecycle, S3Item.lock, S3Item.replication, S3Item.siteLink, S3Item.siteExpiry]
+        )
         return current.created == head.created && Versioning(current) == facts.versioning
             && current.value(of: "X-Versions-Enabled") == head.value(of: "X-Versions-Enabled")
             && items.allSatisfy { current.storedItem($0) == head.storedItem($0) }

@@ -99,7 +99,8 @@ package final class LifecycleWorker: @unchecked Sendable {
     private func visit(_ bucket: TableTarget, _ state: TableState) async throws(OperationError) {
         let now = walk.loop.timestamps.trustedSeconds
         let today = now / dayLength
-        guard let head = state.head, let text = head.storedItem(Self.item) else { return walk.rest(bucket) }
+        let text = [Self.item, S3Item.siteExpiry].flatMap { state.head?.storedItem($0) ?? [] }
+        guard let head = state.head, !text.isEmpty else { return walk.rest(bucket) }
         let last = done[bucket.shareHash].flatMap { $0.rules == text && !control.isAwaited ? $0 : nil }
         // A write to any shard wakes all of them, but each reads its own table only once a day.
         if bucket.share != nil, last?.checkedDay == today { return walk.rest(bucket, until: (today + 1) * dayLength) }
@@ -108,7 +109,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             if last.nextDate >= (today + 1) * dayLength { done[bucket.shareHash]?.checkedDay = today }
             return rest(bucket, until: dueTime(after: last, contents), today: today)
         }
-        guard var rules = head.lifecycle else { return walk.rest(bucket) }
+        guard var rules = head.appliedLifecycle else { return walk.rest(bucket) }
         let began = walk.eventLoop.now
         if let known = denied[bucket.shareHash], known.rules == text, began < known.until, !control.isAwaited {
             return walk.note(known.denial, bucket)

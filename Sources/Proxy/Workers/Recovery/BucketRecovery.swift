@@ -53,10 +53,8 @@ package struct BucketRecovery {
         let table = entry.name.table(in: loop.cluster)
         let state = try await loop.replicas.read(table)
         let present = state.isLive ? state.head?.policy : nil
-        if present == nil, entry.hasS3Name { try await claimName(of: entry, loop) }
-        let name = entry.policy.lowercased()
-        let named = loop.cluster.policies.first { ([$0.name] + $0.aliases).contains { $0.lowercased() == name } }
-        let policy = present ?? (named ?? loop.cluster.defaultPolicy).index
+        if present == nil, entry.hasS3Name { try await claimName(entry.bucket, for: entry.account, loop) }
+        let policy = present ?? loop.cluster.policy(namedOrDefault: entry.policy)
         var items = mark.map { entry.headers(whileFilling: $0) } ?? entry.headers
         if state.isLive, let head = state.head {
             var own = CatalogEntry(head)
@@ -75,21 +73,27 @@ package struct BucketRecovery {
         try await requireStored(ContainerChanges(loop, table).put(policy: policy, metadata: items, state: state))
     }
 
-    /// A name that another account's bucket has stays with that.
-    private static func claimName(of entry: CatalogEntry, _ loop: ProxyLoop) async throws(OperationError) {
+    /// A name's entry in the index of the S3 API, and the account that has it.
+    static func place(ofName bucket: [UInt8], _ loop: ProxyLoop) async throws(OperationError)
+        -> (entry: ObjectTarget, owner: [UInt8]?)
+    {
         let policy = try await OwnObjects.firstPolicy(loop, container: BucketIndexNames.container)
         let index = OwnObjects(loop, container: BucketIndexNames.container, policy: policy ?? 0)
-        let name = String(decoding: entry.bucket, as: UTF8.self)
-        let place = try await index.find(name)
-        if let owner = try await loop.records.find(place)?.head.item(BucketIndexNames.owner),
-            try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: owner, container: entry.bucket))
-                .isLive
+        let place = try await index.find(String(decoding: bucket, as: UTF8.self))
+        return (place, try await loop.records.find(place)?.head.item(BucketIndexNames.owner))
+    }
+
+    /// A name that another account's bucket has stays with that.
+    static func claimName(_ bucket: [UInt8], for account: [UInt8], _ loop: ProxyLoop) async throws(OperationError) {
+        let (place, owner) = try await place(ofName: bucket, loop)
+        if let owner,
+            try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: owner, container: bucket)).isLive
         {
             return
         }
         let metadata = ObjectMetadata(
             contentType: Array("application/json".utf8),
-            items: [MetadataItem(name: BucketIndexNames.owner, value: entry.account)])
+            items: [MetadataItem(name: BucketIndexNames.owner, value: account)])
         _ = try await loop.records.putEmpty(at: place, metadata)
     }
 
@@ -149,5 +153,13 @@ package struct BucketRecovery {
 
     private static func requireStored(_ change: TableChange) throws(OperationError) {
         guard case .stored = change else { throw .contended }
+    }
+}
+
+extension Cluster {
+    /// For the name of another cluster's storage policy.
+    func policy(namedOrDefault name: String) -> UInt8 {
+        let named = policies.first { ([$0.name] + $0.aliases).contains { $0.lowercased() == name.lowercased() } }
+        return (named ?? defaultPolicy).index
     }
 }

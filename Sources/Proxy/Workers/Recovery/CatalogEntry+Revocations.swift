@@ -1,3 +1,4 @@
+import Access
 import JSON
 import NIOCore
 import S3Protocol
@@ -112,33 +113,18 @@ extension CatalogEntry {
         return 2
     }
 
-    /// A statement that has been edited counts as another one.
     private func commonPolicy(_ own: [UInt8]?, _ later: [UInt8]?) -> [UInt8]? {
-        func read(_ stored: [UInt8]?) -> (version: JSONValue?, statements: [JSONValue])? {
-            guard let stored else { return (nil, []) }
-            guard let policy = try? BucketPolicy(stored: stored, bucket: bucket), policy.problem == nil,
-                let json = try? JSONValue(parsing: stored), let statements = json["Statement"]
-            else { return nil }
-            return (json["Version"], statements.array ?? [statements])
+        for case let stored? in [own, later] {
+            guard let policy = try? BucketPolicy(stored: stored, bucket: bucket), policy.problem == nil else {
+                return Self.closedPolicy
+            }
         }
-        func isDenial(_ statement: JSONValue) -> Bool { statement["Effect"]?.string != "Allow" }
-        func has(_ statement: JSONValue, in list: [JSONValue]) -> Bool {
-            let fields = ["Effect", "Condition"] + ["Principal", "Action", "Resource"].flatMap { [$0, "Not" + $0] }
-            return list.contains { other in fields.allSatisfy { other[$0] == statement[$0] } }
+        return switch CommonPolicy(own, later) {
+        case .document(let text):
+            text == own || (try? BucketPolicy(text, bucket: bucket)) != nil ? text : Self.closedPolicy
+        case .empty: nil
+        case .incomparable: Self.closedPolicy
         }
-        guard let old = read(own), let new = read(later) else { return Self.closedPolicy }
-        // The version decides whether variables are replaced.
-        let hasVariables = ((own ?? []) + (later ?? [])).contains(UInt8(ascii: "$"))
-        guard own == nil || later == nil || old.version == new.version || !hasVariables else {
-            return Self.closedPolicy
-        }
-        let kept = old.statements.filter { isDenial($0) || has($0, in: new.statements) }
-        let added = new.statements.filter { isDenial($0) && !has($0, in: kept) }
-        guard kept.count < old.statements.count || !added.isEmpty else { return own }
-        guard !(kept + added).isEmpty else { return nil }
-        let version = (own == nil ? new.version : old.version).map { [JSONMember("Version", $0)] } ?? []
-        let text = JSONValue.object(version + [JSONMember("Statement", .array(kept + added))]).encoded
-        return (try? BucketPolicy(text, bucket: bucket)) == nil ? Self.closedPolicy : text
     }
 
     private static func commonGrants(_ own: [UInt8]?, _ later: [UInt8]?) -> [UInt8]? {

@@ -28,7 +28,7 @@ package struct CatalogEntry: Equatable, Sendable {
     /// What the store notes about its own work on a table.
     private static let transient = Set<[UInt8]>([
         [], TableHead.syncPointName, TableHead.closureName, TransferMark.item, S3Item.inventoryDays, RecoveryMark.item,
-        RecoveryMark.awaitingItem, TableHead.ancestorsName,
+        RecoveryMark.awaitingItem, TableHead.ancestorsName, S3Item.siteLink, S3Item.sitePeer,
     ]).union(TableHead.historyItems)
     /// The settings that make the store contact others.
     private static let outgoing = [S3Item.replication, S3Item.notifications, TableHead.syncTo]

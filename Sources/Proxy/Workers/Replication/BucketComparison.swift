@@ -58,7 +58,7 @@ package final class BucketComparison {
         var summaries: [Summary] = []
         for link in links {
             do {
-                let other = try RemoteBucket(loop, link.destination, for: account, in: remotes)
+                let other = try RemoteBucket(loop, link.destination, of: link.facts.head, in: remotes)
                 summaries.append(try await BucketComparison(link, other, repairs: repairs).run())
             } catch {
                 let hint = links.count > 1 ? "; choose another remote with --remote" : ""

@@ -233,7 +233,9 @@ final class ReplicationLane {
         let state: TableState
         do { state = try await loop.replicas.read(link.table) } catch { throw ReplicationFailure(error) }
         if state.isLive, state.head?.hasSettings(of: link.facts.head) == true { return }
+        // The key of a site link opens no successor of a bucket.
         guard state.isLive, let head = state.head,
+            !link.destination.isLinkedSite || head.siteID == link.facts.head.siteID,
             let changed = ReplicationLink(loop, ContainerFacts(of: link.facts.hash, head: head), link.destination)
         else {
             stop()
@@ -320,7 +322,7 @@ final class ReplicationLane {
         bucket?.cancel()
         bucket = nil
         do throws(ReplicationFailure) {
-            bucket = try RemoteBucket(loop, link.destination, for: link.facts.head.account, in: remotes)
+            bucket = try RemoteBucket(loop, link.destination, of: link.facts.head, in: remotes)
         } catch {
             if retries.allows(at: now) { fail(nil, error) }
             return false

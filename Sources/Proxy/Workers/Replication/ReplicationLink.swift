@@ -20,9 +20,10 @@ struct ReplicationLink {
     private static let countedPage = 1000
     private static let unknownPolicy = ReplicationFailure(.unavailable, "the bucket's storage policy is not known yet")
 
-    /// `nil` unless an enabled rule of the bucket names the destination.
+    /// `nil` unless an enabled rule of the bucket names the destination, or the linked site has the bucket.
     init?(_ loop: ProxyLoop, _ facts: ContainerFacts, _ destination: RemoteDestination) {
         guard let rules = facts.replication, rules.isEnabled(destination) else { return nil }
+        guard !destination.isLinkedSite || facts.peers[destination] != nil else { return nil }
         self.init(loop, facts, destination, rules: rules)
     }
 
@@ -88,7 +89,10 @@ struct ReplicationLink {
     var now: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
 
     /// What policies forbid the rules' author to read.
-    var denials: RuleDenials { RuleDenials(.replication, of: facts.head, policy: facts.policy, loop) }
+    var denials: RuleDenials {
+        guard !destination.isLinkedSite else { return RuleDenials(unboundIn: facts.head, now: now) }
+        return RuleDenials(.replication, of: facts.head, policy: facts.policy, loop)
+    }
 
     /// Why a change to the remote's copies of a key must wait. Tags are ignored, so that a copy still gets the tags that
     /// restrict access to it.
@@ -145,6 +149,8 @@ struct ReplicationLink {
 
     /// Stores the destination's peer id in the bucket's metadata, or removes it.
     func record(peer id: String?) async throws(ReplicationFailure) {
+        // The sites tell each other their ids, and nothing goes to a server that poses as the other.
+        guard !destination.isLinkedSite else { throw .invalidResponse }
         var peers = facts.peers
         peers[destination] = id
         let item = peers.item(for: rules)

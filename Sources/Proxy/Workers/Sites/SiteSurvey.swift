@@ -1,0 +1,86 @@
+package import Access
+import Daemon
+package import NIOCore
+import S3Protocol
+import StorageWire
+
+/// What a site has, as far as that decides whether it can be linked with another.
+package struct SiteSurvey: Codable, Sendable {
+    /// Tells it from all other clusters.
+    package let site: String
+    /// The site that it is linked with.
+    package let peer: String?
+    package let isUpgraded: Bool
+    /// See `UserFile.rootKeyDigest`.
+    package let rootKey: Int?
+    /// The IAM users, groups, roles and policies of projects, which stay at their site.
+    package let projectEntries: Int
+    /// The digests of the cluster's settings that clients notice, by name.
+    package let settings: [String: Int]
+    /// Who has each name. Two sites conflict where they give a name to different holders.
+    package private(set) var claims: [String: String]
+    package private(set) var buckets = 0
+    package private(set) var unversioned: [String] = []
+    /// Why buckets cannot be linked.
+    package private(set) var obstacles: [String] = []
+    /// The keys of the buckets' default encryption, as `KEY in ACCOUNT`.
+    package private(set) var kmsKeys: Set<String> = []
+
+    /// Blocks.
+    ///
+    /// - Parameter settings: of the cluster map.
+    package init(_ loop: NIOLoopBound<ProxyLoop>, users: UserFile, settings: [String: String]) throws {
+        let cluster = try BlockingProxy(loop, maxAttempts: 1).cluster
+        site = Self.id(of: cluster)
+        peer = try SiteLink.remote(in: settings)?.site?.peer
+        isUpgraded = cluster.formats >= .release1Point1
+        rootKey = users.rootKeyDigest
+        projectEntries = users.projectEntryCount
+        let own = [Remote.settingPrefix, "cloud.", "images.", "alerts.", "audit.", "metrics."]
+        self.settings = settings.filter { setting in !own.contains { setting.key.hasPrefix($0) } }
+            .mapValues { SiteRecord.digest([Array($0.utf8)]) }
+        claims = users.siteClaims
+        try BucketCatalog(loop).forEach { if !$0.isAccount { add($0) } }
+    }
+
+    package static func id(of cluster: Cluster) -> String {
+        let table = TableTarget(cluster: cluster, account: LeftSegments.account, container: Array("site".utf8))
+        return ReplicaOrigin.id(of: table.hash)
+    }
+
+    private mutating func add(_ bucket: CatalogEntry) {
+        func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+        let (head, account) = (bucket.head, text(bucket.account))
+        let path = "\(account)/\(text(bucket.bucket))"
+        buckets += 1
+        claims["bucket \(path)"] = head.siteID.map(text) ?? site
+        if bucket.hasS3Name { claims["bucket name \(text(bucket.bucket))"] = account }
+        if let obstacle = head.obstacleToSiteLink {
+            obstacles.append("\(path): \(obstacle)")
+        } else if Versioning(head) != .kept {
+            unversioned.append(path)
+        }
+        if case .named(let key)? = head.encryption, !Encryption.isOwnKey(key) {
+            kmsKeys.insert("\(text(key)) in \(account)")
+        }
+    }
+
+    /// The names that both sites have, for different things.
+    package func conflicts(with other: SiteSurvey) -> [String] {
+        claims.filter { name, holder in other.claims[name].map { $0 != holder } ?? false }.keys.sorted()
+    }
+}
+
+/// Asks a site to link itself with the sender.
+package struct SiteOffer: Codable, Sendable {
+    /// Of the sender's S3 API.
+    package let url: String
+    package let terms: SiteLink.Terms
+    package let id, secret: String
+
+    package init(url: String, terms: SiteLink.Terms, secret: SiteSecret) {
+        self.url = url
+        self.terms = terms
+        (id, self.secret) = (secret.id, secret.secret)
+    }
+}
