@@ -72,7 +72,7 @@ struct SettingsCommand: ParsableCommand {
             }
             let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
-                let isNew = [.cloudBrokerCommands, .dialect, .uploadExpiry, .storeKey, .acceptedRisks]
+                let isNew = [.cloudBrokerCommands, .dialect, .uploadExpiry, .storeKey, .acceptedRisks, .spaceWarning]
                     .contains(Setting(rawValue: name))
                 if isNew, try client.map().formats < .release1Point1 {
                     throw CommandError("release 1.0 does not start while \(name) is set: run `ringfort upgrade finish` first")

@@ -15,7 +15,8 @@ struct StatusCommand: ParsableCommand {
         abstract: "Show the nodes, devices, capacity and health of a running cluster.",
         discussion: """
             Objects and rows are counted per replica: an object with three replicas counts three times. Usable capacity \
-            is an estimate of how much clients can store under the default policy before the first disk is full.
+            is an estimate of how much clients can store under the default policy before the first disk is full. \
+            Free and total space leave out the reserves.
 
             Examples:
               ringfort status --check
@@ -52,8 +53,7 @@ private struct StatusReport {
             let directory = ClusterDirectory(options.data)
             let checks = try HealthService.request(.current, from: client, in: directory)
             let nodes = try NodeView.all(map, client)
-            let capacity = Capacity(
-                map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
+            let capacity = try Capacity(map: map, nodes: nodes, calls: CallClient(client.client, in: directory))
             let health = try checks()
             var report = AdminReport(
                 json(map, nodes, capacity, health, process: client.node.process),
@@ -84,9 +84,11 @@ private struct StatusReport {
             "MISPLACED")
         for view in nodes {
             for device in view.status?.devices ?? [] {
+                let room = capacity.rooms[Int(device.device)]
                 table.add(
-                    "\(view.node.name)/\(device.name)", device.state, Terminal.size(device.freeBytes),
-                    Terminal.size(device.totalBytes), "\(device.objects)", "\(device.rows)", "\(device.queueDepth)",
+                    "\(view.node.name)/\(device.name)", device.state, room.map { Terminal.size($0.free) } ?? "-",
+                    room.map { Terminal.size($0.total) } ?? "-", "\(device.objects)", "\(device.rows)",
+                    "\(device.queueDepth)",
                     "\(device.pendingUpdates)", "\(device.quarantined)", "\(device.behindPartitions)",
                     "\(device.misplacedObjects)")
             }
@@ -120,6 +122,7 @@ private struct StatusReport {
             (view.status?.devices ?? []).map { device -> JSONValue in
                 let saved = view.savedBytes[device.device] ?? 0
                 return device.json.adding(["compression_saved_bytes": saved, "node": view.node.name])
+                    .merging(capacity.rooms[Int(device.device)]?.json ?? [:])
             }
         }
         let value = JSONValue(fields: [

@@ -281,12 +281,7 @@ struct MigrateCommand: EndpointCommand {
 
     /// `nil` if a disk does not tell its size.
     private static func freeBytes(of data: String) throws -> Int64? {
-        try RunningStoreOptions(data: data).ask { client in
-            let (map, directory) = (try client.map(), ClusterDirectory(data))
-            let capacity = Capacity(
-                map: map, nodes: try NodeView.all(map, client), localNode: try MemberFile.open(directory)?.node,
-                directory: directory)
-            return capacity.usableTotal > 0 ? capacity.usableFree : nil
-        }
+        let capacity = try Capacity(askingNodeIn: ClusterDirectory(data))
+        return capacity.usableTotal > 0 ? capacity.usableFree : nil
     }
 }

@@ -9,6 +9,7 @@ import HTTPServer
 package import LocalNode
 import Logging
 package import Membership
+import Monitoring
 import NIOCore
 import NIOPosix
 package import Proxy
@@ -212,13 +213,17 @@ package final class Member: Sendable {
         }
         door.open(storage.handler, users: users)
         try afterMap.start("workers") { try storage.start().wait() }
+        let space = try afterMap.start("space history") {
+            try SpaceWatch.start(context, storage: storage, clock: process.clock.forServices, logger: logger)
+        } stop: { $0.stop() }
+        storage.add([space.control])
         let metrics = DeviceMetrics()
-        try metrics.register(storage.handler, on: process.registry)
+        try metrics.register(storage, on: process.registry)
         try storage.register(on: process.registry)
         storage.onLateDevice { [weak storage, logger, registry = process.registry] in
             guard let storage else { return }
             do {
-                try metrics.register(storage.handler, on: registry)
+                try metrics.register(storage, on: registry)
                 try storage.registerAudit(on: registry)
             } catch { logger.error("Failed to add a device's metrics", metadata: ["error": "\(error)"]) }
         }

@@ -100,6 +100,8 @@ package final class StorageAssembly: Sendable {
     /// See `DeviceSet.moves`.
     var moves: [DeviceMove] { devices.moves }
 
+    func fileSystem(of device: UInt16) -> FileSystemFacts? { devices.fileSystem(of: device) }
+
     var oldDisks: [StateReport.OldDisk] { devices.oldDisks }
 
     package func register(on metrics: MetricsRegistry) throws {

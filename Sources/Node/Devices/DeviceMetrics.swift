@@ -1,5 +1,6 @@
-package import Daemon
-package import Storage
+import Daemon
+import Diagnostics
+import Storage
 import StorageWire
 import Synchronization
 
@@ -31,14 +32,26 @@ package final class DeviceMetrics: Sendable {
         ),
     ]
 
+    private static let roomGauges: [(String, String, any KeyPath<DeviceRoom, Int64> & Sendable)] = [
+        ("ringfort_device_usable_bytes", "Size of the device's file system without reserves", \.total),
+        ("ringfort_device_usable_free_bytes", "Bytes that still fit before the device refuses new data", \.free),
+    ]
+
     package init() {}
 
     /// Adds the gauges of devices that have none yet.
-    package func register(_ handler: NodeHandler, on registry: MetricsRegistry) throws {
+    func register(_ storage: StorageAssembly, on registry: MetricsRegistry) throws {
+        let handler = storage.handler
         for device in handler.status().devices where registered.withLock({ $0.insert(device.device).inserted }) {
             for (name, help, value) in Self.gauges {
                 try registry.gauge(name, help, labels: [("device", device.name), ("id", "\(device.device)")]) {
                     Double(handler.deviceStatus(device.device)[keyPath: value])
+                }
+            }
+            for (name, help, value) in Self.roomGauges {
+                try registry.gauge(name, help, labels: [("device", device.name), ("id", "\(device.device)")]) { [weak storage] in
+                    let room = DeviceRoom(handler.deviceStatus(device.device), storage?.fileSystem(of: device.device))
+                    return Double(room[keyPath: value])
                 }
             }
             try registry.gauge(

@@ -1,6 +1,7 @@
 import ClusterMap
 import Daemon
 package import DeviceLog
+import Diagnostics
 import Glibc
 import LocalNode
 package import Logging
@@ -16,6 +17,7 @@ package struct DeviceOpener: Sendable {
         let device: NodeDevice
         let log: DeviceLog
         let compactor: WorkerControl
+        let fileSystem: FileSystemFacts?
     }
 
     let clusterID: String
@@ -88,7 +90,7 @@ package struct DeviceOpener: Sendable {
             directory: device.directory, identity: DeviceIdentity(clusterID: clusterID, deviceID: Int(device.id)),
             isNewcomer: !isFounding, fileSystem: fileSystem, configuration: configuration, logger: logger)
         unlink(device.newDiskMarker)
-        return Opened(device: device, log: log, compactor: compactor)
+        return Opened(device: device, log: log, compactor: compactor, fileSystem: FileSystemFacts(at: device.directory))
     }
 
     /// Why the empty directory of a device is not filled.

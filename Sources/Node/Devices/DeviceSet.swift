@@ -64,6 +64,7 @@ package final class DeviceSet: Sendable {
     private let state: Mutex<State>
     private let current = Mutex<[Auditor.Device]>([])
     private let unrecorded = Mutex<[DeviceMove]>([])
+    private let openFileSystems = Mutex<[UInt16: FileSystemFacts]>([:])
     private let oldCopies = Mutex<[UInt16: StateReport.OldDisk]>([:])
     private let listeners = Mutex<[@Sendable ([Auditor.Device]) -> Void]>([])
     /// Devices that may still be closing, also those that were refused and never served.
@@ -90,6 +91,8 @@ package final class DeviceSet: Sendable {
 
     /// The open devices that are not at the paths that the map has for them.
     package var moves: [DeviceMove] { unrecorded.withLock { $0 } }
+
+    func fileSystem(of device: UInt16) -> FileSystemFacts? { openFileSystems.withLock { $0[device] } }
 
     /// The disks that have gone back in time so far that deleted objects could reappear from them.
     package var oldDisks: [StateReport.OldDisk] {
@@ -487,6 +490,7 @@ package final class DeviceSet: Sendable {
             else { return nil }
             return DeviceMove(id: Int(id), from: slot.device.path, to: path)
         }
+        openFileSystems.withLock { $0 = state.slots.compactMapValues { $0.opened?.fileSystem } }
         unrecorded.withLock { $0 = moves.sorted { $0.id < $1.id } }
         publish(
             state.slots.sorted { $0.key < $1.key }.compactMap { id, slot in

@@ -13,9 +13,6 @@ package struct ClusterHealth {
     /// The data directory, for the suggested commands.
     let data: String
 
-    /// A device with less than this share of free space is about to refuse writes.
-    private static let minFreeShare = 0.05
-
     package init(map: ClusterMap, nodes: [NodeView], data: String) {
         self.map = map
         self.nodes = nodes
@@ -108,8 +105,6 @@ package struct ClusterHealth {
     }
 
     private func finding(for device: DeviceStatus, named name: String, on node: String, replace: String) -> Finding? {
-        let grow = "Delete data, or add a disk on \(node): \(command("device add PATH"))."
-        let free = "\(Terminal.size(device.freeBytes)) free of \(Terminal.size(device.totalBytes))"
         switch device.state {
         case "hung", "slow", "failing":
             let symptom = ["hung": "does not respond", "slow": "is very slow"][device.state] ?? "returns errors"
@@ -128,13 +123,13 @@ package struct ClusterHealth {
                 "index-damaged", "The index of device \(name) is corrupt.",
                 fix: "\(node) rebuilds it as soon as its other devices are healthy.")
         case "full":
+            let grow = "Delete data, or add a disk on \(node): \(command("device add PATH"))."
             let isStuck = map.previous != nil
             let undo =
                 " If a rebalance has filled it, lower its weight and run \(command("node rebalance --settled --force")). "
                 + "Objects can then be missing or outdated until they have moved."
-            return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow + (isStuck ? undo : ""))
-        case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
-            return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
+            return .problem(
+                "device-full", "Device \(name) is full: only its reserve is left.", fix: grow + (isStuck ? undo : ""))
         case "reservations unsaved":
             return .problem(
                 "reservations-unsaved",
@@ -247,6 +242,18 @@ package struct ClusterHealth {
         return findings
     }
 
+    /// What keeps `node ready --stoppable` from ever saying yes.
+    private var restartNotes: [Finding] {
+        map.restartOutages().map { subject, message in
+            let index = map.policies.firstIndex { $0.name == subject && $0.erasure != nil }
+            let other = index.map {
+                " Or move its buckets to another policy. \(map.codeAdvice(for: map.effectiveClass(ofPolicy: $0)))"
+            }
+            let fix = (other == nil ? "Keep three replicas, on three nodes." : "Add nodes or devices.") + (other ?? "")
+            return Finding.note("never-stoppable", message, fix: fix).about([subject])
+        }
+    }
+
     private var layoutFindings: [Finding] {
         var findings = UpgradeStatus(formats: map.formats, nodes: nodes).findings(finish: command("upgrade finish"))
         let versions = Set(nodes.filter { $0.standing != nil }.map(\.programText)).sorted()
@@ -276,6 +283,8 @@ package struct ClusterHealth {
                 isProblem ? .problem("erasure-layout", message, fix: fix) : .note("erasure-layout", message, fix: fix))
         }
         let machines = nodes.count { $0.node.role.hasDevices }
+        // With fewer, `few-nodes` says the same.
+        if machines >= 3 { findings += restartNotes }
         if machines < 3 {
             findings.append(
                 .note(

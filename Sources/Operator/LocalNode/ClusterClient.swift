@@ -183,7 +183,7 @@ extension ClusterMap {
     fileprivate var policyWarnings: [String] {
         var warnings = ReplicaGrowth(self).warnings
         for (index, policy) in policies.enumerated() {
-            var found = weaknesses(ofPolicy: index)
+            var found = weaknesses(ofPolicy: index) + [restartWarning(ofPolicy: index)].compactMap { $0 }
             if let weakness = listingReplicas.weakness(ofPolicy: index) {
                 found.append("\(weakness.message) \(weakness.fix)")
             }
@@ -193,16 +193,5 @@ extension ClusterMap {
             warnings += found.map { "Policy \(policy.name): \($0)" }
         }
         return warnings
-    }
-}
-
-extension ClusterClient {
-    /// The free share of the fullest device on the nodes that respond.
-    package static func freeShare(askingNodeIn directory: ClusterDirectory) throws -> Double {
-        let node = try NodeFile.read(from: directory)
-        let cluster = ClusterClient(client: try NodeClient(of: directory), node: node)
-        defer { cluster.client.close() }
-        let devices = try cluster.statuses(cluster.map()).values.flatMap(\.devices).filter { $0.totalBytes > 0 }
-        return devices.map { $0.state == "full" ? 0 : Double($0.freeBytes) / Double($0.totalBytes) }.min() ?? 1
     }
 }

@@ -42,7 +42,7 @@ package struct DataFile: Equatable, Sendable {
         + files(
             .madeAgain, "node.json", "health.json", "clock.json", "state.json", "*.sock", "remove-guest-*",
             "users.json.lock", DirectoryLock.fileName, "audit/", "cloud/restored-from-*", "device-*.path",
-            "last-used.json", "first-start", "request-counts.json", StateRecord.voteHoldMark)
+            "last-used.json", "first-start", "request-counts.json", "space.json", StateRecord.voteHoldMark)
         // Of `minio server`. The other drives have the first, and the second matters only until that is finished.
         + files(.madeAgain, TakeoverRecord.fileName, "minio-items.json*", "ca-trusted.pem", "default-bucket.pending")
         // Caches, work in progress, and what has been replaced.

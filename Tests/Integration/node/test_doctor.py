@@ -8,6 +8,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import time
 import unittest
 
 from botocore.exceptions import ClientError
@@ -47,7 +48,7 @@ class DoctorTests(unittest.TestCase):
         # Four devices on one file system hold three replicas.
         capacity = ringfort_json("status", "--data", store.data)["capacity"]
         self.assertEqual(capacity["raw_total_bytes"], shutil.disk_usage(store.data).total)
-        self.assertAlmostEqual(capacity["usable_total_bytes"], capacity["raw_total_bytes"] / 3, delta=2)
+        self.assertAlmostEqual(capacity["usable_total_bytes"], capacity["raw_usable_bytes"] / 3, delta=2)
         self.assertAlmostEqual(capacity["usable_free_bytes"], capacity["raw_free_bytes"] / 3, delta=2)
 
         for command, is_noted in (("pause", True), ("resume", False)):
@@ -143,11 +144,23 @@ class DoctorTests(unittest.TestCase):
         # The mount exists only for the server.
         store.prefix = ["unshare", "-m", "sh", "-ec", f'mount -t tmpfs -o size=200m none {disk}; exec "$@"', "-"]
         store.start()
-        self.assertEqual(ringfort_json("status", "--data", store.data)["capacity"]["usable_total_bytes"], 200 << 20)
+        self.assertEqual(ringfort_json("status", "--data", store.data)["capacity"]["usable_total_bytes"], 180 << 20)
+        # Two days ago, it had 30 MiB more than it is about to have.
+        saved = store.data / "space.json"
+        eventually(saved.exists, "the first sample")
+        store.stop()
+        history = json.loads(saved.read_text())
+        history["samples"] = [{"time": int(time.time()) - 2 * 86400, "free": {"0": 70 << 20}}]
+        saved.write_text(json.dumps(history))
+        store.start()
         inside = f"/proc/{store.process.pid}/root{disk}"
+        with open(f"{inside}/most", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (30 << 20))
+        eventually(lambda: "device-nearly-full" in self.problems(store), "the warning")
+        self.assertRegex(self.problems(store)["device-nearly-full"]["message"], r"last 2 d, .* full on 20\d\d-")
         with open(f"{inside}/filler", "wb") as filler:
             os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (4 << 20))
-        eventually(lambda: {"device-full", "device-nearly-full"} & set(self.problems(store)), "the disk is reported")
+        eventually(lambda: "device-full" in self.problems(store), "the disk is reported")
         self.assertEqual(self.check(store), 1)
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")

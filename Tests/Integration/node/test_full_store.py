@@ -1,4 +1,4 @@
-"""The owner of a full store can delete their way out."""
+"""A full store says so, and its owner can delete their way out."""
 # run.py: level=ci part=store
 
 import os
@@ -8,7 +8,7 @@ import unittest
 
 from botocore.exceptions import ClientError
 from harness.remotes import Relay, Site, add_remote, client, replicate, rule, versioned
-from harness.ringfort import Store, ringfort
+from harness.ringfort import Store, ringfort, ringfort_json
 from harness.s3 import Bucket
 from harness.uploads import Upload
 from harness.waiting import eventually
@@ -51,6 +51,21 @@ class FullStoreTests(unittest.TestCase):
         # The device gives up its spare segments first.
         eventually(is_full, "the store is full", pause=2)
 
+    def assert_clients_are_told(self):
+        for body in (b"x", bytes(1 << 20)):
+            with self.assertRaises(ClientError) as raised:
+                self.s3.put_object(Bucket="probe", Key="o", Body=body)
+            self.assertEqual(raised.exception.response["Error"]["Code"], "InsufficientCapacity")
+            self.assertEqual(raised.exception.response["ResponseMetadata"]["HTTPStatusCode"], 507)
+        swift = self.store.client()("PUT", "/probe/o", b"x")
+        self.assertEqual((swift.status, swift.body[:18]), (507, b"The store is full."))
+        file = self.store.scratch / "large"
+        file.write_bytes(bytes(20 << 20))
+        copied = ringfort("cp", file, "s3://probe/large", "--data", self.store.data, check=False)
+        self.assertIn("The store is full.", copied.stderr)
+        self.assertNotIn("resume", copied.stderr)
+        self.assertEqual(ringfort_json("status", "--data", self.store.data)["capacity"]["usable_free_bytes"], 0)
+
     def test_every_kind_of_delete_works(self):
         other = Site(self.addCleanup)
         add_remote(self.store, "other", other)
@@ -72,6 +87,7 @@ class FullStoreTests(unittest.TestCase):
         upload.send(1, b"part")
         eventually(lambda: len(copy.list_object_versions().get("Versions", [])) == 2, "both are replicated")
         self.fill(9)
+        self.assert_clients_are_told()
 
         versions.delete_object(Key="o", VersionId=new)
         self.assertEqual(versions.get_object(Key="o")["Body"].read(), b"old")

@@ -1,6 +1,7 @@
 """`ringfort object where` and the other commands that ask a node's devices, on a store with default settings."""
 # run.py: level=ci part=store
 
+import json
 import unittest
 
 from harness.ringfort import Store, ringfort
@@ -19,6 +20,10 @@ class WhereTests(unittest.TestCase):
 
     def test_a_pointer_names_its_version(self):
         self.assertIn(f"points to version {self.version}", self.run_command("object", "where", "admin/bucket/key"))
+        found = json.loads(self.run_command("object", "where", "admin/bucket/key", "--json"))
+        self.assertEqual(found["version"]["id"], self.version)
+        for record in (found, found["version"]):
+            self.assertIn(4, [one["holds"].get("bytes") for one in record["primaries"]])
 
     def test_the_node_logs_no_rejected_peer(self):
         self.run_command("object", "where", "admin/bucket/key")

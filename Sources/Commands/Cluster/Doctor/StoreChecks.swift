@@ -26,6 +26,7 @@ package struct StoreChecks: Sendable {
 
     private static let rows = [
         cluster("nodes") { try ClusterHealth(map: $0.map, nodes: $0.nodes, data: $0.data).findings },
+        cluster("space") { try Capacity(map: $0.map, nodes: $0.nodes, calls: $0.calls).findings },
         cluster("links") { try NodeDiagnosis.findings($0.diagnoses(), of: $0.nodes) },
         cluster("state-copies") { try StateReport.findings(of: $0.nodes, $0.calls, data: $0.data) },
         cluster("lost-objects") {

@@ -3,6 +3,7 @@ import ServiceAPI
 package import BlockStorage
 import ClusterMap
 import Daemon
+import Diagnostics
 import JSON
 import Logging
 import Membership
@@ -58,7 +59,7 @@ package final class BlockStorageAssembly: ServiceAssembly {
         configuration.requiresEncryption = { [map = context.member.map] in
             RequiredEncryption.isSet(for: $0, in: map.map?.settings ?? [:])
         }
-        configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
+        configuration.freeShare = { try Capacity(askingNodeIn: context.directory).freeShare }
         configuration.hasRelease1Nodes = { [map = context.member.map] in map.formats < .release1Point1 }
         let blockStorage = try afterJobs.start("service") {
             try BlockStorageService(configuration, logger: context.logger)

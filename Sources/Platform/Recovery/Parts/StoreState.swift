@@ -56,7 +56,7 @@ package enum StoreState {
     }
 
     private static let ofTheSite: Set<Setting> = [
-        .acceptedRisks, .cloudVirtualIP, .hostNamesServer, .operatorAddresses, .storeKey,
+        .acceptedRisks, .cloudVirtualIP, .hostNamesServer, .operatorAddresses, .spaceWarning, .storeKey,
     ]
 
     private static let contactingTheOutside: Set<Setting> = [

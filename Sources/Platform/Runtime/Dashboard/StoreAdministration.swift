@@ -85,6 +85,7 @@ package final class StoreAdministration: ServiceAssembly {
         let directory = context.directory
         let nodes = try NodeView.all(map, client)
         let health = context.health.report(.recent, on: map.node(context.nodeID)?.name)
+        let capacity = try Capacity(map: map, nodes: nodes, calls: CallClient(client.client, in: directory))
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in
                 let report = view.status?.devices.first { Int($0.device) == device.id }
@@ -92,15 +93,10 @@ package final class StoreAdministration: ServiceAssembly {
                     "id": .integer(device.id), "name": .string(device.name),
                     "state": view.status == nil ? "unreachable" : "missing",
                 ]
-                let used = report.map { $0.totalBytes - $0.freeBytes }
-                return (report?.json ?? absent).adding(["node": view.node.name, "used_bytes": used])
+                return (report?.json ?? absent).adding(["node": view.node.name]).merging(
+                    capacity.rooms[device.id]?.json ?? [:])
             }
         }
-        let capacity = Capacity(map: map, nodes: nodes, localNode: context.nodeID, directory: directory)
-        let usage = capacity.json.adding([
-            "usable_used_bytes": capacity.usableTotal - capacity.usableFree,
-            "raw_used_bytes": capacity.rawTotal - capacity.rawFree,
-        ])
         let states = nodes.map { view in
             view.json.adding([
                 "state": view.standing == nil ? "unreachable" : view.node.stateText,
@@ -110,7 +106,7 @@ package final class StoreAdministration: ServiceAssembly {
         return [
             "health": health.findings.contains(where: \.isProblem) ? "problem" : "healthy",
             "map_version": .integer(Int(map.version)),
-            "capacity": usage, "nodes": .array(states), "devices": .array(devices),
+            "capacity": capacity.json, "nodes": .array(states), "devices": .array(devices),
             "findings": health.findings.stored, "cloud_facts": health.json["cloud_facts"] ?? .null,
         ]
     }

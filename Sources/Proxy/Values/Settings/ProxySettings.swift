@@ -87,6 +87,7 @@ package final class ProxySettings: Sendable {
         longestWait = .milliseconds(Int64(try values.number(.rateLimitLongestWait, in: 0...3600) * 1000))
         signInAttempts = Int(try values.number(.signInAttempts, in: 0...2000))
         measuredBuckets = Int(try values.number(.measuredBuckets, in: 0...2000))
+        _ = try values.number(.spaceWarning, in: 1...100)
         readOnly = try ReadOnlyMode(values)
         rateLimits = try RateLimits(values, proxies: proxies)
         hostNames = try HostNames(values)

@@ -43,7 +43,7 @@ extension Setting {
         case .emails: return items.first { $0.contains { $0 <= 32 || $0 == UInt8(ascii: ";") } }.map(wrong)
         case .origins: return items.first { !CORSRules.isOrigin($0) }.map(wrong)
         case .hosts: return items.first { !Self.isHost($0) }.map(wrong)
-        case .count, .depth, .length, .seconds, .days:
+        case .count, .depth, .percent, .length, .seconds, .days:
             guard self != .rateLimitLongestWait, let number = Double(value), number != number.rounded() else {
                 return nil
             }

@@ -58,6 +58,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case auditForward = "audit.forward"
     case auditProjectRate = "audit.project-rate"
     case acceptedRisks = "doctor.accepted-risks"
+    case spaceWarning = "space.warning-percent"
 
     /// The value of `storeKey` that refuses SSE-S3 and SSE-KMS.
     package static let noStoreKey = "none"
@@ -75,6 +76,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case emails = "pairs ADDRESS=ACCOUNT, separated by commas"
         case count = "a number from 0 to 2000"
         case depth = "a number from 0 to 10"
+        case percent = "a number from 1 to 100"
         case address = "an IPv4 address, perhaps with :PORT"
         case ipv4 = "an IPv4 address"
         case characters = "characters"
@@ -137,6 +139,7 @@ package enum Setting: String, CaseIterable, Sendable {
             (.seconds, "86400", "How long an idle multipart upload stays in a bucket of MinIO's dialect; 0 for ever.")
         case .storeKey: (.keyID, "", "SSE-KMS ids for the store's own key; none refuses SSE-S3 and SSE-KMS.")
         case .acceptedRisks: (.checks, "", "Open defaults of an earlier release that `doctor` no longer reports.")
+        case .spaceWarning: (.percent, "85", "How full a disk may be, without its reserve, before that is a problem.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")
         case .lifecycleDay:
             (.seconds, "86400", "The length of a lifecycle day. Shorten it only for tests: objects expire sooner.")
