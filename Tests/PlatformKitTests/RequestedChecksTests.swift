@@ -68,6 +68,16 @@ import Testing
         #expect(count <= 1 && results.own[.cluster]?.isComplete == false)
     }
 
+    @Test func aWorkerThatHangsInItsPassIsNamed() {
+        let now = Atomic<UInt64>(0)
+        let worker = WorkerControl(name: "expirer", unit: .objects, clock: .init { now.load(ordering: .relaxed) })
+        worker.beginPass(total: nil)
+        now.store(3601_000_000_000, ordering: .relaxed)
+        #expect(HealthCheck.finding(for: worker)?.check == "worker-stalled")
+        _ = worker.step(1)
+        #expect(HealthCheck.finding(for: worker) == nil)
+    }
+
     @Test func aWorkerFailsWhenItsPassesDoOneAfterAnother() {
         let worker = WorkerControl(name: "lifecycle", unit: .objects)
         func pass(_ work: () -> Void) -> String? {

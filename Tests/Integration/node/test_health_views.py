@@ -24,6 +24,7 @@ from harness.openid_provider import Provider
 from harness.operating import run, s3_client, scratch_directory, use_small_rings
 from harness.remotes import Site, add_remote, replicate, rule, versioned
 from harness.ringfort import free_port, ringfort
+from harness.takeover import ROOT_USER, Drives
 from harness.waiting import eventually
 
 needs_prometheus = unittest.skipUnless(PROMETHEUS, "no prometheus: run scripts/install-dependencies test")
@@ -52,6 +53,24 @@ class ConsoleTests(unittest.TestCase):
         views.see("replication-failing", "waiting for offsite/lake")
         bucket.delete_bucket_replication()
         views.see_end("replication-failing", "waiting for offsite/lake")
+
+    @full_only
+    @unittest.skipUnless(minio.PROGRAM and minio.CLIENT, "needs MinIO")
+    def test_a_fill_whose_source_fails(self):
+        drives, port = Drives(self.addCleanup, 1), free_port()
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="harmed")
+            drives.s3.put_object(Bucket="harmed", Key="lost", Body=os.urandom(1 << 20))
+        part = next(drives.paths[0].glob("harmed/lost/*/part.1"))
+        part.write_bytes(b"")
+        drives.server.arguments += ["--console-address", f"127.0.0.1:{port}"]
+        with quick_rounds(1):
+            drives.server.start()
+        visitor = Visitor(port)
+        visitor.submit(visitor.get(""), user=ROOT_USER[0], password=ROOT_USER[1])
+        views = HealthViews(self.addCleanup, drives.data, drives.port, lambda: visitor.get("disks"))
+        drives.fill(lambda: "fill-stuck" in drives.findings())
+        views.see("fill-stuck", "The fill cannot end")
 
 
 @full_only

@@ -56,6 +56,12 @@ package final class WorkerControl: Sendable {
         progress.withLock { $0.faults.cause(lasting: UInt64(time / .nanoseconds(1))) }
     }
 
+    /// For how long its pass has made no step.
+    package var standstill: Duration {
+        let now = clock.nanoseconds
+        return .nanoseconds(progress.withLock { $0.standstill(now: now) })
+    }
+
     /// The reasons by name; see `note(outageOf:reason:)`.
     package var outages: [String: String] { progress.withLock { $0.faults.outages } }
 

@@ -35,6 +35,8 @@ struct WorkerProgress: Sendable {
     private var meter = RateMeter()
     /// Before it nothing more may be done.
     private var due: UInt64 = 0
+    /// When it last began a pass or made a step.
+    private var lastStep: UInt64 = 0
 
     init(settings: WorkerSettings) { self.settings = settings }
 
@@ -46,6 +48,7 @@ struct WorkerProgress: Sendable {
 
     mutating func beginPass(total: Int64?, now: UInt64) {
         isInPass = true
+        lastStep = now
         passes.begin()
         done = 0
         self.total = total
@@ -84,6 +87,7 @@ struct WorkerProgress: Sendable {
     ///
     /// - Parameter slowness: how many times longer than its pace says it takes.
     mutating func step(_ amount: Int64, slowness: Double = 1, now: UInt64) -> WorkerStep {
+        lastStep = now
         done += amount
         doneTotal += amount
         meter.note(doneTotal, now: now)
@@ -95,6 +99,9 @@ struct WorkerProgress: Sendable {
         if settings.isPaused { return .paused }
         return settings.pace > 0 && due > now ? .wait(nanoseconds: due - now) : .proceed
     }
+
+    /// For how long its pass has stood still, other than for its pace or a pause.
+    func standstill(now: UInt64) -> UInt64 { state == .running ? now - min(now, max(lastStep, due)) : 0 }
 
     func rate(now: UInt64) -> Double { isInPass ? meter.rate(doneTotal, now: now) : 0 }
 }

@@ -22,14 +22,17 @@ package final class HealthService: Sendable {
         "health.cluster", timeout: Freshness.fresh.timeout(for: .cluster) + .seconds(10))
     private static let maxWaiters = 64
 
+    private let health: HealthMonitor
     private let waiters = Atomic(0)
+
+    private init(_ health: HealthMonitor) { self.health = health }
 
     /// - Parameter name: of this node.
     package static func serve(
         _ health: HealthMonitor, of checks: StoreChecks, on calls: CallTable, metrics: MetricsRegistry,
         name: @escaping @Sendable () -> String?
     ) throws {
-        let service = HealthService()
+        let service = HealthService(health)
         service.serve(nodeCall, on: calls) {
             NodeReport(data: checks.directory.path, findings: health.report($0, of: [.node], on: name()).findings)
         }
@@ -57,7 +60,9 @@ package final class HealthService: Sendable {
                     throw Fault(503, "Too many callers wait for the health checks.")
                 }
                 try ServiceThread(named: "health") { [self] in
-                    respond(.success(report(freshness)))
+                    let response = report(freshness)
+                    // A node that stops removes its checks, and would seem healthy.
+                    respond(health.isStopping ? .failure(Fault.ending) : .success(response))
                     waiters.subtract(1, ordering: .relaxed)
                 }.detach()
             } catch {
