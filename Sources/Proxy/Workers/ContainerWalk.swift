@@ -340,8 +340,10 @@ final class ContainerWalk: @unchecked Sendable {
     /// Notes a problem that needs an operator. It stays the worker's last error until a pass meets none, so its
     /// container must not rest.
     ///
-    /// - Parameter rank: lower for one that any user can cause, and that must not hide a worse one.
+    /// - Parameter rank: lower for one that any user can cause, and that must not hide a worse one. There may be many
+    ///   of those, so they are also among the worker's `outages`.
     func note(lasting text: String, rank: Int = .max) {
+        if rank < .max { control.note(outageOf: text, reason: "") }
         if rank >= problem?.rank ?? .min { problem = (text, rank) }
     }
 

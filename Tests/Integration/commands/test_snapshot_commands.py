@@ -167,11 +167,17 @@ class SnapshotCommandTests(CommandTestCase):
         self.schedule("set", "daily", "--keep-last", "1")
         run_workers(self.store, "snapshots")
         swift, quota = self.store.client(), "X-Container-Meta-Quota-Snapshot-Bytes"
+        self.schedule("create", "other", "--snapshot", "--at", "03:30", "--keep-last", "1")
         swift("POST", f"/{self.name}", headers={quota: "1"})
+        self.refused("their limit is 1", "schedule", "run", "other", "--bucket", self.name)
         self.refused("their limit is 1", "schedule", "run", "daily", "--bucket", self.name)
         self.assertEqual(self.names(), ["good", taken[1]])
         self.assertIn("their limit is 1", self.text("schedule", "list", "--bucket", self.name))
+        report = self.report().stdout
+        for text in ("failed: daily of AUTH_admin/{}", "failed: other of AUTH_admin/{}", "{} takes no new snapshots"):
+            self.assertIn(text.format(self.name), report)
         swift("POST", f"/{self.name}", headers={quota: "1000000"})
+        self.schedule("delete", "other")
         self.assertIn(f"schedule has failed: daily of AUTH_admin/{self.name}", self.report().stdout)
         self.schedule("run", "daily")
         self.assertNotIn("schedule has failed", self.report().stdout)

@@ -169,6 +169,26 @@ import Testing
         try await store.cluster.stop()
     }
 
+    @Test func aMigrationTellsLossesFromDeletions() async throws {
+        let store = try await Store()
+        try await store.create("filled", items: [BucketBase.migrated])
+        for key in ["kept", "deleted"] { await store.put(key, "1", in: "filled") }
+        #expect(await store.cluster.delete("deleted", in: "filled").isStored)
+        let buckets = ForeignBuckets(await store.bound())
+        func loss(_ bucket: String) throws -> String? {
+            try buckets.loss(account: "a", bucket: bucket, readsObjects: true)
+        }
+        #expect(try ["filled", "c", "none"].map(loss) == [nil, "the bucket c", "the bucket none"])
+
+        _ = try await store.cluster.run { loop in
+            try await loop.replicas.putRow(
+                of: "lost".bytes, policy: 0, in: store.cluster.container("filled"), at: loop.timestamps.next(),
+                deleted: false)
+        }
+        #expect(try loss("filled")?.hasSuffix("filled/lost") == true)
+        try await store.cluster.stop()
+    }
+
     @Test func aSnapshotFreesWhatOnlyItHeld() async throws {
         let store = try await Store()
         await store.put("a", "1")

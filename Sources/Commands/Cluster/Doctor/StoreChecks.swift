@@ -84,7 +84,7 @@ package struct StoreChecks: Sendable {
         return [machine, files]
     }
 
-    /// Those of a running node's connections to the outside.
+    /// Those of a running node's workers, and of its connections to the outside.
     package func ofConnections(
         alerts: AlertService, audit: AuditService, gateway: Gateway?,
         workers: @escaping @Sendable () -> [WorkerControl]
@@ -94,6 +94,9 @@ package struct StoreChecks: Sendable {
             HealthCheck("audit-log", scope: .node, every: .zero) { $0.findings = audit.findings },
             HealthCheck("notification-targets", scope: .node, every: .zero) {
                 $0.findings = OutsideConnections.notificationTargets(workers())
+            },
+            HealthCheck("bucket-schedules", scope: .node, every: .zero) {
+                $0.findings = SnapshotHealth.findings(ofOwn: workers())
             },
             HealthCheck("web-identity", scope: .node, every: .zero) {
                 $0.findings = gateway.map(OutsideConnections.issuers) ?? []
