@@ -25,11 +25,15 @@ package struct OperatorQuota {
             : (["X-Account-Quota-Bytes", Quotas.legacy], "X-Account-Quota-Count")
     }
 
-    /// Asks a majority of the replicas.
+    /// What counts towards the quota. Asks a majority of the replicas.
     package func usage() async throws(OperationError) -> Usage {
         let state = try await loop.replicas.read(target)
+        let bytes =
+            if target.isContainer { await QuotaLeftovers.counted(in: target, state, loop) } else {
+                max(0, await QuotaLeftovers.measure(target, loop).values.reduce(state.bytes, &-))
+            }
         return Usage(
-            exists: state.isLive, bytes: state.bytes, objects: state.count,
+            exists: state.isLive, bytes: bytes, objects: state.count,
             maxBytes: names.bytes.compactMap { state.head?.value(of: $0)?.decimal }.first,
             maxObjects: state.head?.value(of: names.objects)?.decimal)
     }

@@ -5,7 +5,8 @@ import StorageWire
 /// Applies quotas to the uploads of one request, which all go to one account. Bound to its event loop.
 ///
 /// An upload is checked three times: its announced length before the body, the bytes as they arrive, and its real
-/// size against the usage before the commit. Far from a quota, `QuotaLeases` save most reads of the usage.
+/// size against the usage before the commit. Far from a quota, `QuotaLeases` save most reads of the usage. Near
+/// one, `QuotaLeftovers` are taken out of it.
 package final class QuotaCheck {
     private let loop: ProxyLoop
     private let commits: QuotaCommits
@@ -21,6 +22,8 @@ package final class QuotaCheck {
 
     /// An account's totals lag by much more, so it is no use to read them more often.
     private static let accountLifetime = TimeAmount.seconds(1)
+    /// An upload of unknown length may be as long as this.
+    private static let maxLength = Constraints().maxFileSize
     private static let pollInterval = TimeAmount.milliseconds(5)
     private static let crowded = StorageFailure(.busy, "other uploads to a nearly full bucket have not ended")
 
@@ -108,6 +111,7 @@ package final class QuotaCheck {
     ) async throws(OperationError) -> Quotas.Usage {
         let head = bucket.head
         let size = commit?.size ?? announced
+        let wanted = commit == nil && announced == 0 ? Self.maxLength : size
         var container: Quota.Usage = (0, 0)
         if !quotas.container.isEmpty {
             let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
@@ -120,6 +124,10 @@ package final class QuotaCheck {
                 state = try await loop.replicas.recount(table, state, waits: true)
             }
             container = (state.bytes, state.count)
+            if state.bytes > 0, quotas.container.lacksBytes(for: wanted, with: Quota.total([container, commit?.ahead ?? (0, 0)])) {
+                let recent = commits.recent(in: bucket.hash, now: loop.eventLoop.now).bytes
+                container.bytes = await QuotaLeftovers.counted(in: table, state, recent: recent, loop)
+            }
         }
         let isFresh = account.map { loop.eventLoop.now - $0.readAt < Self.accountLifetime } ?? false
         if !isFresh, !quotas.account.isEmpty || !quotas.policy.isEmpty {
@@ -131,7 +139,13 @@ package final class QuotaCheck {
             }
             account = (account?.first ?? state, state, loop.eventLoop.now)
         }
-        return usage(container, quotas)
+        let listed = usage(container, quotas, without: [:])
+        guard listed.account.bytes > 0,
+            quotas.account.lacksBytes(for: wanted, with: listed.account)
+                || quotas.policy.lacksBytes(for: wanted, with: listed.policy)
+        else { return listed }
+        let table = TableTarget(cluster: loop.cluster, account: head.account)
+        return usage(container, quotas, without: await commits.leftovers.uncounted(in: table, loop))
     }
 
     /// The state of a table: from its lease if `isCovered` accepts that, and otherwise from its replicas.
@@ -158,11 +172,13 @@ package final class QuotaCheck {
         return quota.isExceeded(by: size, with: Quota.total([listed, ahead, recent]))
     }
 
-    private func usage(_ container: Quota.Usage, _ quotas: Quotas) -> Quotas.Usage {
+    private func usage(_ container: Quota.Usage, _ quotas: Quotas, without leftovers: QuotaLeftovers.AccountBytes)
+        -> Quotas.Usage
+    {
         guard let account else { return Quotas.Usage(container: container) }
         func used(in isCounted: (_ policy: UInt8) -> Bool) -> Quota.Usage {
             func sums(_ state: TableState) -> [Quota.Usage] {
-                state.sums.filter { isCounted($0.policy) }.map { ($0.bytes, $0.count) }
+                state.sums.filter { isCounted($0.policy) }.map { (max(0, $0.bytes - leftovers[$0.policy, default: 0]), $0.count) }
             }
             let own = Quota.total(sums(account.first) + committed.filter { isCounted($0.key) }.values)
             let reported = Quota.total(sums(account.latest))

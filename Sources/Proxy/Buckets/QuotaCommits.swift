@@ -55,6 +55,7 @@ final class QuotaCommits: Sendable {
     private let entries = Mutex<[PathHash: [(id: ObjectIdentifier, size: Int64, count: Int64)]]>([:])
     private let ended = Mutex(Ended())
     let leases = QuotaLeases()
+    let leftovers = QuotaLeftovers()
 
     func enter(_ container: PathHash, size: Int64, count: Int64 = 1, with own: Ticket? = nil) -> Ticket {
         let ticket = Ticket(self, container, (size, count), own: own)

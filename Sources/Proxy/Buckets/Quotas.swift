@@ -13,6 +13,11 @@ struct Quota: Equatable, Sendable {
     /// Whether another object of this length is too much.
     func isExceeded(by length: UInt64, with state: Usage) -> Bool { room(with: state).map { length > $0 } ?? true }
 
+    /// Whether so many more bytes are too much, whatever the number of objects.
+    func lacksBytes(for length: UInt64, with state: Usage) -> Bool {
+        Quota(bytes: bytes).isExceeded(by: length, with: state)
+    }
+
     /// The size of the largest object that fits; `nil` if not even an empty one does.
     func room(with state: Usage) -> UInt64? {
         if let count, UInt64(clamping: state.count) >= count { return nil }

@@ -68,6 +68,9 @@ final class ClassedWrite {
         let (checksum, etag) = (metadata.checksum, ByteText.hex(body.etag))
         let manifest: ByteBuffer
         do {
+            // Until the upload is claimed, a quota would take the part for a leftover.
+            let ticket = part.quotaTicket
+            defer { withExtendedLifetime(ticket) {} }
             // Like every part, it has its checksum for a content type.
             let partMetadata = ObjectMetadata(contentType: checksum?.stored ?? MultipartUpload.defaultContentType)
             _ = try await part.commit(body, for: client) { _ in partMetadata }

@@ -31,6 +31,9 @@ package final class ObjectWrite {
         let isWanted: Bool?
     }
 
+    /// Set from `prepare` until the commit. Uploads near a quota wait for whoever keeps it longer.
+    var quotaTicket: QuotaCommits.Ticket? { preparation?.ticket }
+
     /// After a body that took longer, the bucket may have begun to keep versions.
     private static let quickBody = TimeAmount.milliseconds(250)
 

@@ -10,6 +10,7 @@ import re
 import shutil
 import unittest
 
+from botocore.exceptions import ClientError
 from harness.barriers import sync_replicas
 from harness.cloud import Cloud
 from harness.mode import IS_FULL
@@ -164,11 +165,40 @@ class ClientTests(ErasureTestCase):
             with self.subTest(key=key, target=target):
                 self.assertTrue(bucket.get_object(Key=key)["Body"].read() == body)
 
+    def test_quotas_leave_out_what_only_the_store_keeps(self):
+        def command(*words):
+            return ringfort(*words, "--data", self.store.data)
+
+        def refusal(size):
+            try:
+                bucket.put_object(Key="more", Body=bytes(size))
+            except ClientError as error:
+                return error.response["Error"]["Code"]
+            bucket.delete_object(Key="more")
+            return None
+
+        bucket = Bucket(self.s3, "limited")
+        bucket.create_bucket()
+        command("workers", "pause", "upload-sweeper")
+        self.addCleanup(command, "workers", "resume", "upload-sweeper")
+        # Each of these has a part, which outlives it.
+        for key in ("deleted", "replaced", "replaced"):
+            bucket.put_object(Key=key, Body=bytes(600), StorageClass="COLD")
+        bucket.delete_object(Key="deleted")
+        sync_replicas(self.store)
+        command("quota", "set", "bucket", "admin/limited", "--size", "1000")
+        eventually(lambda: refusal(401) == "EntityTooLarge", "the quota binds")
+        self.assertIsNone(refusal(400))
+        self.assertEqual(ringfort_json("quota", "show", "bucket", "admin/limited", "--data", self.store.data)["bytes"], 600)
+        bucket.delete_object(Key="replaced")
+        bucket.delete_bucket()
+
     def test_codes_that_do_not_fit_are_refused_or_warned_of(self):
         self.assertIn("One node holds up to 6 of 6 fragments", self.added.stderr)
         self.assertIn("needs 3 nodes", self.added.stderr)
         for options, message in (
             (("--erasure", "8+3"), "needs 11 devices, and the cluster has 6"),
+            (("--erasure", "8+3"), "The code 4+2 fits this cluster."),
             (("--erasure", "4"), "such as 4+2"),
             (("--erasure", "2+1", "--replicas", 3), "cannot be combined"),
             (("--erasure", "2+1", "--consistency", "eventual"), "cannot be combined"),

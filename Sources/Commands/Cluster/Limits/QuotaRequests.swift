@@ -18,7 +18,7 @@ struct ShowQuota: AdminRequest {
             "bytes": .integer(Int(usage.bytes)), "quota": json(usage.maxBytes),
             "objects": .integer(Int(usage.objects)), "max_objects": json(usage.maxObjects),
         ])
-        report.add("Size         \(Terminal.size(usage.bytes))")
+        report.add("Counted      \(Terminal.size(usage.bytes))")
         report.add("Quota        \(usage.maxBytes.map { Terminal.size(Int64(clamping: $0)) } ?? "none")")
         report.add("Objects      \(usage.objects)")
         report.add("Max objects  \(usage.maxObjects.map { String($0) } ?? "none")")
