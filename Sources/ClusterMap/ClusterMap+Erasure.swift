@@ -6,7 +6,7 @@ extension ClusterMap {
         guard usableDevices().count >= scheme.fragments else {
             throw MapRefusal(
                 "erasure coding \(scheme) needs \(scheme.fragments) devices, and the cluster has "
-                    + "\(usableDevices().count): add devices, or choose a smaller code. \(codeAdvice())")
+                    + "\(usableDevices().count): add devices, or choose a smaller code. \(Restarts(self).codeAdvice())")
         }
     }
 
@@ -80,12 +80,6 @@ extension ClusterMap {
         return found
     }
 
-    /// For a policy with erasure coding on several nodes: what stops during a restart, and a code that would not.
-    package func restartWarning(ofPolicy index: Int) -> String? {
-        guard policies[index].erasure != nil, Set(devices.map(\.node)).count > 1 else { return nil }
-        return restartOutage(ofPolicy: index).map { "\($0) \(codeAdvice(for: effectiveClass(ofPolicy: index)))" }
-    }
-
     /// Whether the loss of one node can destroy objects of a policy with erasure coding, even after rebalancing.
     package func dependsOnOneNode(policy index: Int) -> Bool {
         guard let scheme = policies[index].erasure else { return false }
@@ -97,12 +91,8 @@ extension ClusterMap {
 
     /// The most fragments on one node in the best placement; `nil` if there are too few devices.
     private func leastOnOneNode(_ scheme: ErasureScheme, _ deviceClass: DeviceClass?) -> Int? {
-        Self.leastInOneGroup(of: Dictionary(grouping: usableDevices(deviceClass), by: \.node).values.map(\.count), scheme)
-    }
-
-    /// The same for groups with these numbers of devices.
-    static func leastInOneGroup(of counts: [Int], _ scheme: ErasureScheme) -> Int? {
-        (1...scheme.fragments).first { limit in counts.reduce(0) { $0 + min($1, limit) } >= scheme.fragments }
+        let counts = Dictionary(grouping: usableDevices(deviceClass), by: \.node).values.map(\.count)
+        return Restarts.leastInOneGroup(of: counts, scheme)
     }
 
     /// The most replicas of one partition on one node, plus those on removed devices if they count.

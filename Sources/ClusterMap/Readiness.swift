@@ -150,7 +150,7 @@ private struct View {
         // A device misses fragments after any outage, without being out of sync. Only a replication pass shows it.
         let settled = inSync.intersection(current.flatMap(\.settled))
         if let short = quorums.first(where: { !$0.canWrite($0.erasure == nil ? inSync : settled) }) {
-            let lasting = map.restartOutages(of: id).map(\.message)
+            let lasting = Restarts(map).outages(of: id).map(\.message)
             guard lasting.isEmpty else { return lasting.joined(separator: " ") }
             return "Too few of their devices are up, in sync and not full for "
                 + (short.policy.map { "policy \($0.name)." } ?? "the listings.")

@@ -114,9 +114,9 @@ struct PolicyCommand: ParsableCommand {
         }
 
         private func fittingCode() throws -> ErasureScheme {
-            let map = try options.ask { try $0.map() }
-            guard let scheme = map.fittingCode(for: deviceClass.limit) else {
-                throw CommandError(map.codeAdvice(for: deviceClass.limit))
+            let restarts = Restarts(try options.ask { try $0.map() })
+            guard let scheme = restarts.fittingCode(for: deviceClass.limit) else {
+                throw CommandError(restarts.codeAdvice(for: deviceClass.limit))
             }
             return scheme
         }

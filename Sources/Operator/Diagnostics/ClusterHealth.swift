@@ -244,10 +244,10 @@ package struct ClusterHealth {
 
     /// What keeps `node ready --stoppable` from ever saying yes.
     private var restartNotes: [Finding] {
-        map.restartOutages().map { subject, message in
+        Restarts(map).outages().map { subject, message in
             let index = map.policies.firstIndex { $0.name == subject && $0.erasure != nil }
             let other = index.map {
-                " Or move its buckets to another policy. \(map.codeAdvice(for: map.effectiveClass(ofPolicy: $0)))"
+                " Or move its buckets to another policy. \(Restarts(map).codeAdvice(for: map.effectiveClass(ofPolicy: $0)))"
             }
             let fix = (other == nil ? "Keep three replicas, on three nodes." : "Add nodes or devices.") + (other ?? "")
             return Finding.note("never-stoppable", message, fix: fix).about([subject])

@@ -183,7 +183,7 @@ extension ClusterMap {
     fileprivate var policyWarnings: [String] {
         var warnings = ReplicaGrowth(self).warnings
         for (index, policy) in policies.enumerated() {
-            var found = weaknesses(ofPolicy: index) + [restartWarning(ofPolicy: index)].compactMap { $0 }
+            var found = weaknesses(ofPolicy: index) + [Restarts(self).warning(ofPolicy: index)].compactMap { $0 }
             if let weakness = listingReplicas.weakness(ofPolicy: index) {
                 found.append("\(weakness.message) \(weakness.fix)")
             }
