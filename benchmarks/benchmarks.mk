@@ -1,7 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-width bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
-.PHONY: bench-replication bench-instructions
+.PHONY: bench-site-keys bench-replication bench-instructions
 .PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-disks bench-s3-daily bench-commands bench-audit
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
@@ -143,6 +143,11 @@ bench-previous: release
 bench-replication: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Replication/bench.py $(ARGS)
+
+# How soon a new or revoked key counts at a linked site. `make bench-site-keys ARGS="--users 10000"`.
+bench-site-keys: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Replication/keys.py $(ARGS)
 
 # A large image against the same bytes as objects. `make bench-images ARGS="--gibibytes 2"`.
 bench-images: release

@@ -38,7 +38,7 @@ package enum SiteHealth {
                     fix: "Check site-link in `ringfort workers --all --data \(data)`."))
         } else if let problem = status.problem {
             let message = "Users, keys and buckets' settings do not reach \(url): \(problem)."
-            let isNew = status.contact < status.written && now - status.contact <= maxSilentSeconds
+            let isNew = now - status.contact <= maxSilentSeconds
             let fix =
                 "Bring the other site back, and all catches up. If it is lost, run `ringfort site unlink --data \(data)`."
             findings.append(

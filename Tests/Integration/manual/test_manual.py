@@ -40,6 +40,7 @@ NOT_RUN = {
     "alerts.md": "It needs a mail server. test_alerts.py runs the same commands with one of its own.",
     "ldap.md": "It needs an Active Directory. test_ldap.py connects a domain to OpenLDAP.",
     "web-identity.md": "It needs an outside issuer. test_iam_web_identity.py registers one of its own.",
+    "linked-sites.md": "It needs a second site. test_site_link.py links two stores.",
     "replication.md": "It needs a second site. test_s3_remotes.py registers another store and replicates to it.",
     "minio.md": "It needs MinIO's client. test_s3_notifications.py runs a start script with it.",
     "conformance.md": "It is a make target, which `make test-all` runs.",

@@ -125,7 +125,7 @@ import Testing
             try site.users.add(account: admin, name: admin, key: Array(password.utf8), roles: .admin, now: now)
             keys.append(try site.users.addAccessKey(account: admin, name: admin, now: now).id)
         }
-        #expect(east.users.siteClaims["user admin:admin"] == west.users.siteClaims["user admin:admin"])
+        #expect(SiteClaims(east.users).holders["user admin:admin"] == SiteClaims(west.users).holders["user admin:admin"])
         #expect(try await east.settle(with: west) == [])
         #expect(east.users.signer(keys[1])?.user.key == Array("one".utf8))
         #expect(west.users.signer(keys[0])?.user.key == Array("two".utf8))

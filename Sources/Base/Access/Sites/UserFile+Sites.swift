@@ -74,29 +74,4 @@ extension UserFile {
             try remove(account: known.account, name: known.name, now: now)
         }
     }
-
-    /// For the search for conflicts before a link: who has each name and access key, such as `user photos:ann`.
-    package var siteClaims: [String: String] {
-        var claims: [String: String] = [:]
-        for entry in entries.values where !entry.isRemoved && entry.user.account != Self.revocationAccount {
-            guard let shared = SharedEntry(entry.user, in: self) else { continue }
-            let user = entry.user
-            let name = user.provider?.name ?? user.shortName.siteText.lowercased()
-            claims["\(user.kind.rawValue) \(user.account.siteText):\(name)"] =
-                user.kind == .policy ? "\(user.created)" : shared.name
-            for pair in user.accessKeys where pair != user.ownRootKey {
-                claims["access key \(pair.id.siteText)"] = shared.name
-            }
-        }
-        return claims
-    }
-
-    /// A digest of MinIO's root credentials; `nil` unless the store is in MinIO's place.
-    package var rootKeyDigest: Int? {
-        guard hasHadMinIORoot else { return nil }
-        let pair = self[MinIORootUser.qualifiedName]?.ownRootKey
-        return SiteRecord.digest([pair?.id, pair?.secret])
-    }
-
-    package var projectEntryCount: Int { entries.values.count { !$0.isRemoved && $0.user.isOfProject } }
 }

@@ -91,7 +91,7 @@ struct SiteLinkCommand: ParsableCommand {
             guard site.peer ?? peer.site == peer.site else {
                 throw CommandError("\(place) is linked with a third one. Run `ringfort site unlink` there first")
             }
-            guard site.rootKey != nil || peer.rootKey == nil else {
+            guard site.claims.rootKey != nil || peer.claims.rootKey == nil else {
                 throw CommandError(
                     "only one site runs in MinIO's place, so clients would notice. Start \(place) with `ringfort minio "
                         + "server` too, and with the same MINIO_ROOT_USER and MINIO_ROOT_PASSWORD")
@@ -124,12 +124,12 @@ struct SiteLinkCommand: ParsableCommand {
             ("These settings of the clusters differ, and are not shared", settings.sorted()),
         ]
         var notes = lists.filter { !$0.1.isEmpty }.map { "\($0.0):\n\(Self.list($0.1))" }
-        let ofProjects = own.projectEntries + other.projectEntries
+        let ofProjects = own.claims.projectEntries + other.claims.projectEntries
         notes.append(
             "Users of the identity service and their credentials work only at their own site."
                 + (ofProjects > 0 ? " So do \(ofProjects) IAM users, groups, roles and policies of projects." : ""))
         notes.append("Each site's administrator keeps their own password. Their access keys work at both sites.")
-        if own.rootKey != other.rootKey {
+        if own.claims.rootKey != other.claims.rootKey {
             notes.append("MinIO's root credentials differ, and each works only at its own site.")
         }
         if urls.contains(where: { $0.hasPrefix("http:") }) {

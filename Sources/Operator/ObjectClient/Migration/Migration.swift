@@ -606,39 +606,19 @@ package struct Migration {
         }
     }
 
-    /// Users keep their ids, and so their account.
     private mutating func moveUsersOfRingfort() throws {
         do {
-            guard let other = source.client, source.isRingfort,
-                let users = try RingfortIdentities(from: other, to: client, record: record),
-                try other.account() == account.text
-            else {
-                let reason =
-                    "users and keys, which move only from a MinIO, or between Ringforts with the root user's keys"
-                if !isComparing { report.unchecked.append(reason + " of accounts with the same name") }
-                return
-            }
-            progress.begin("Users")
-            guard !users.isEmpty || users.deletedCount <= options.objects.maxDeletions ?? 1 else {
-                throw CommandError("the source has no users. If that is right, pass --max-delete \(users.deletedCount)")
-            }
-            try sync(identities: users.phases)
-            guard !isComparing, !users.hidden.isEmpty else { return }
-            report.unchecked.append("the users with more rights than your key (\(users.hidden.abridged))")
+            let users = try RingfortIdentities(from: source, to: client, record: record, options.objects.maxDeletions)
+            try sync(identities: users?.phases ?? [])
+            if !isComparing { report.unchecked += users?.unchecked ?? [RingfortIdentities.unavailable] }
         } catch  where !endsRun(error) {
             note(ImportFinding(kind: .failed, name: "users", reason: "\(error)"))
         }
     }
 
     private mutating func sync(identities phases: [[MigrationItem]]) throws {
-        let inUse = bucketsInUse().map(\.bucket)
-        try sync(phases) { _, item in
-            let opened = try item.newlyOpened(among: inUse)
-            guard let first = opened.first else { return nil }
-            return "held back, because it would give access to others' objects in \(opened.abridged). To allow "
-                + "that, pass --adopt \(first)\(opened.count > 1 ? " and the others" : ""). Otherwise pass "
-                + "--skip users, or migrate into another account."
-        }
+        let inUse = phases.isEmpty ? [] : bucketsInUse().map(\.bucket)
+        try sync(phases) { _, item in try item.objection(toOpening: inUse) }
     }
 
     /// The buckets here that may hold objects of others, and that the user has not adopted.

@@ -53,11 +53,15 @@ struct MigrationItem {
         return !restrictions.allSatisfy { found.contains($0) }
     }
 
-    /// Those of the buckets to which writing it may give access for the first time.
-    func newlyOpened(among buckets: [String]) throws -> [String] {
+    /// Why it may not be written, if that may give access to one of the buckets for the first time.
+    func objection(toOpening buckets: [String]) throws -> String? {
         let opened = buckets.filter { bucket in grants.contains { $0.mayOpen(bucket) } }
         let present = try opened.isEmpty ? [] : presentGrants()
-        return opened.filter { bucket in !present.contains { $0.mayOpen(bucket) } }
+        let new = opened.filter { bucket in !present.contains { $0.mayOpen(bucket) } }
+        guard let first = new.first else { return nil }
+        return "held back, because it would give access to others' objects in \(new.abridged). To allow that, pass "
+            + "--adopt \(first)\(new.count > 1 ? " and the others" : ""). Otherwise pass --skip users, or migrate into "
+            + "another account."
     }
 
     /// For an item that is up to date.

@@ -5,8 +5,8 @@ import LocalNode
 ///
 /// The stores read and write them whole, so their content is opaque here.
 final class RingfortIdentities {
-    /// The users of the source that have more rights than the key with which they were read.
-    let hidden: [String]
+    /// What stays behind.
+    let unchecked: [String]
     private let wanted: [String: JSONValue]
     private let admin: MinIOAdmin
     private let record: MigrationRecord
@@ -17,21 +17,29 @@ final class RingfortIdentities {
     /// Begins an item's name, which ends with the entry's name in brackets.
     private static let prefix = "the "
 
-    /// `nil` unless the source is a Ringfort that gives this key its users.
-    init?(from source: S3Client, to client: S3Client, record: MigrationRecord) throws {
-        guard let document = try MinIOAdmin(source).readIfAvailable(Self.route, isSealed: true) else { return nil }
-        hidden = document["hidden"].strings
+    static let unavailable =
+        "users and keys, which move only from a MinIO, or with the root user's keys between Ringforts' accounts of one name"
+
+    /// `nil` unless the source is a Ringfort that gives this key its users. Their ids depend on the account's name.
+    init?(from source: ImportSource, to client: S3Client, record: MigrationRecord, _ maxDeletions: Int?) throws {
+        guard source.isRingfort, let other = source.client,
+            let document = try MinIOAdmin(other).readIfAvailable(Self.route, isSealed: true),
+            try other.account() == client.account()
+        else { return nil }
+        let hidden = document["hidden"].strings
+        unchecked = hidden.isEmpty ? [] : ["the users with more rights than your key (\(hidden.abridged))"]
         wanted = Self.entries(in: document)
         admin = MinIOAdmin(client)
         self.record = record
+        guard !wanted.isEmpty || formerItems.count <= maxDeletions ?? 1 else {
+            throw CommandError("the source has no users. If that is right, pass --max-delete \(formerItems.count)")
+        }
     }
 
     private static func entries(in document: JSONValue) -> [String: JSONValue] {
         let pairs = (document["entries"]?.array ?? []).compactMap { entry in entry["name"]?.string.map { ($0, entry) } }
         return Dictionary(pairs) { first, _ in first }
     }
-
-    var isEmpty: Bool { wanted.isEmpty }
 
     /// The items of earlier runs that the source no longer has, or has renamed.
     private var formerItems: [(label: String, name: String)] {
@@ -40,8 +48,6 @@ final class RingfortIdentities {
             (label, String(label.drop { $0 != "[" }.dropFirst().dropLast()))
         }
     }
-
-    var deletedCount: Int { formerItems.count }
 
     /// Users go before the groups and policies that restrict them, and come after them.
     var phases: [[MigrationItem]] {

@@ -30,7 +30,7 @@ package enum StoreState {
             "metrics": .withTable("metric"), "keys": .withTable("secret"), "audit": .part("audit-log"),
             "buckets": .part("buckets"), "cloud-backups": .madeAgain, "health": .madeAgain, "inventory": .madeAgain,
             "events": .madeAgain, "left-segments": .madeAgain, "replication": .madeAgain, "transfers": .madeAgain,
-            "spool": .madeAgain, "usage": .part("usage-history"),
+            "site": .madeAgain, "spool": .madeAgain, "usage": .part("usage-history"),
         ]
     ]
 

@@ -19,7 +19,7 @@ struct ContainerCreation {
         let isNamed = policy != UpdateTable.anyPolicy
         if state.isLive, let old = state.head?.policy {
             return try await put(
-                isNamed ? policy : old, state.head?.checkingSiteLink(metadata) ?? metadata, state,
+                isNamed ? policy : old, checked(metadata, state), state,
                 acceptsOtherPolicy: !isNamed)
         }
         let new = isNamed ? policy : loop.cluster.defaultPolicy.index
@@ -37,8 +37,12 @@ struct ContainerCreation {
 
     func update(_ metadata: [ObjectHead.Header], after state: TableState) async throws {
         defer { forgetCachedFacts() }
-        let metadata = try state.head?.checkingSiteLink(metadata) ?? metadata
+        let metadata = try checked(metadata, state)
         _ = try isNew(after: try await ContainerChanges(loop, table).post(metadata: metadata, state: state))
+    }
+
+    private func checked(_ metadata: [ObjectHead.Header], _ state: TableState) throws -> [ObjectHead.Header] {
+        try state.head.map { try LinkedVersioning($0).checking(metadata) } ?? metadata
     }
 
     /// While the site is linked, a new bucket queues its changes from the first one.
@@ -48,8 +52,8 @@ struct ContainerCreation {
         let head = TableHead(
             account: table.account, container: table.container, policy: 0, created: .never, put: .never,
             metadata: given.map { TableHead.Item(name: $0.name, value: $0.value, timestamp: .never) })
-        guard head.obstacleToSiteLink == nil else { return metadata }
-        return given + head.itemsForSiteLink(id: loop.timestamps.next(), keepDays: terms.keepDays)
+        guard LinkedVersioning(head).obstacle == nil else { return metadata }
+        return given + LinkedVersioning(head).missingItems(id: loop.timestamps.next(), keepDays: terms.keepDays)
     }
 
     /// A container that the store keeps for itself, which is created when it is first needed.

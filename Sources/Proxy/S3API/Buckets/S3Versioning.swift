@@ -41,7 +41,7 @@ enum S3Versioning {
                 "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.")
         }
         guard isEnabled || state.head?.isLinked != true else {
-            throw S3Error(.invalidBucketState, TableHead.needsVersioning)
+            throw S3Error(.invalidBucketState, LinkedVersioning.refusal)
         }
         try await permit.update([item(isEnabled: isEnabled)], after: state)
         await permit.waitForCaches()

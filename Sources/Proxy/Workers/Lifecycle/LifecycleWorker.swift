@@ -109,7 +109,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             if last.nextDate >= (today + 1) * dayLength { done[bucket.shareHash]?.checkedDay = today }
             return rest(bucket, until: dueTime(after: last, contents), today: today)
         }
-        guard var rules = head.appliedLifecycle else { return walk.rest(bucket) }
+        guard var rules = LinkedVersioning(head).lifecycle else { return walk.rest(bucket) }
         let began = walk.eventLoop.now
         if let known = denied[bucket.shareHash], known.rules == text, began < known.until, !control.isAwaited {
             return walk.note(known.denial, bucket)

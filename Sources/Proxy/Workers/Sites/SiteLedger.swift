@@ -15,7 +15,7 @@ package struct SiteStatus: Codable, Equatable, Sendable {
 
     /// The id of the link's secret.
     package var link = ""
-    /// In seconds since 1970: when it was written, and when the other site last responded.
+    /// In seconds since 1970: when it was written, and when the last round without a failure ended.
     package var written = 0, contact = 0
     /// Why users cannot be exchanged.
     package var problem: String?

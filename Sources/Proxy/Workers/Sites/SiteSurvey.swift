@@ -11,15 +11,10 @@ package struct SiteSurvey: Codable, Sendable {
     /// The site that it is linked with.
     package let peer: String?
     package let isUpgraded: Bool
-    /// See `UserFile.rootKeyDigest`.
-    package let rootKey: Int?
-    /// The IAM users, groups, roles and policies of projects, which stay at their site.
-    package let projectEntries: Int
     /// The digests of the cluster's settings that clients notice, by name.
     package let settings: [String: Int]
-    /// Who has each name. Two sites conflict where they give a name to different holders.
-    package private(set) var claims: [String: String]
-    package private(set) var buckets = 0
+    /// With the names of the buckets.
+    package private(set) var claims: SiteClaims
     package private(set) var unversioned: [String] = []
     /// Why buckets cannot be linked.
     package private(set) var obstacles: [String] = []
@@ -34,12 +29,10 @@ package struct SiteSurvey: Codable, Sendable {
         site = Self.id(of: cluster)
         peer = try SiteLink.remote(in: settings)?.site?.peer
         isUpgraded = cluster.formats >= .release1Point1
-        rootKey = users.rootKeyDigest
-        projectEntries = users.projectEntryCount
         let own = [Remote.settingPrefix, "cloud.", "images.", "alerts.", "audit.", "metrics."]
         self.settings = settings.filter { setting in !own.contains { setting.key.hasPrefix($0) } }
             .mapValues { SiteRecord.digest([Array($0.utf8)]) }
-        claims = users.siteClaims
+        claims = SiteClaims(users)
         try BucketCatalog(loop).forEach { if !$0.isAccount { add($0) } }
     }
 
@@ -52,10 +45,9 @@ package struct SiteSurvey: Codable, Sendable {
         func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
         let (head, account) = (bucket.head, text(bucket.account))
         let path = "\(account)/\(text(bucket.bucket))"
-        buckets += 1
-        claims["bucket \(path)"] = head.siteID.map(text) ?? site
-        if bucket.hasS3Name { claims["bucket name \(text(bucket.bucket))"] = account }
-        if let obstacle = head.obstacleToSiteLink {
+        claims.holders["bucket \(path)"] = head.siteID.map(text) ?? site
+        if bucket.hasS3Name { claims.holders["bucket name \(text(bucket.bucket))"] = account }
+        if let obstacle = LinkedVersioning(head).obstacle {
             obstacles.append("\(path): \(obstacle)")
         } else if Versioning(head) != .kept {
             unversioned.append(path)
@@ -67,7 +59,7 @@ package struct SiteSurvey: Codable, Sendable {
 
     /// The names that both sites have, for different things.
     package func conflicts(with other: SiteSurvey) -> [String] {
-        claims.filter { name, holder in other.claims[name].map { $0 != holder } ?? false }.keys.sorted()
+        claims.holders.filter { name, holder in other.claims.holders[name].map { $0 != holder } ?? false }.keys.sorted()
     }
 }
 

@@ -44,7 +44,7 @@ final class SiteUserSync {
         do {
             isLeader = try await exchange.ledger.isLed(by: devices)
             hasMore = try await compare(over: link, isLeader: isLeader)
-            status.problem = nil
+            (status.problem, status.contact) = (nil, Int(clamping: exchange.seconds))
         } catch {
             status.problem = SiteWorker.describe(error)
         }
@@ -77,8 +77,7 @@ final class SiteUserSync {
             throw error
         }
         isReachable = true
-        status.contact = Int(clamping: exchange.seconds)
-        status.clockOffset = page.now &- status.contact
+        status.clockOffset = page.now &- Int(clamping: exchange.seconds)
         guard isLeader else { return false }
         let theirs = Dictionary(page.buckets.compactMap { key, values in Int(key).map { ($0, values) } }) { first, _ in
             first

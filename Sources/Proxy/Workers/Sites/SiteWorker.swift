@@ -51,8 +51,8 @@ package final class SiteWorker: @unchecked Sendable {
     private var timer: Scheduled<Void>?
     private var isRoundRunning = false
     private var visits: [PathHash: Visit] = [:]
-    /// Whether buckets may still have the items of a link that has ended.
-    private var needsRelease = true
+    /// The passes that have yet to look for buckets with the items of a link that has ended.
+    private var releasePasses = 1
     /// The bucket that is being compared with the other site's copy.
     private var comparing: PathHash?
 
@@ -102,7 +102,8 @@ package final class SiteWorker: @unchecked Sendable {
             if userSync == nil { userSync = directory.map { SiteUserSync(buckets.loop, $0, control) } }
             let new = SiteLink(among: settings?.remotes, buckets.loop.objectKeys)
             guard new != link else { return }
-            (link, visits, needsRelease) = (new, [:], true)
+            // Other nodes may go by the link for a while longer.
+            (link, visits, releasePasses) = (new, [:], 30)
             selection.isLinked.store(new != nil, ordering: .relaxed)
             buckets.wakeAll()
             if !isRoundRunning { scheduleRound(in: .zero) }
@@ -143,10 +144,10 @@ package final class SiteWorker: @unchecked Sendable {
 
     private func beginPass() -> Bool {
         guard link == nil else { return isReady }
-        guard needsRelease, let userSync else { return false }
-        needsRelease = false
+        guard releasePasses > 0, let userSync else { return false }
+        releasePasses -= 1
         buckets.wakeAll()
-        buckets.loop.spawn { [self] in if (try? await userSync.end()) == nil { needsRelease = true } }
+        buckets.loop.spawn { [self] in if (try? await userSync.end()) == nil { releasePasses += 1 } }
         return true
     }
 
@@ -186,10 +187,10 @@ package final class SiteWorker: @unchecked Sendable {
         guard !table.container.isEmpty else { return try await exchange.run(stem, over: link) }
         let head = state.isLive && state.head?.isRetired == false ? state.head : nil
         guard head?.isBeingRecovered != true, TransferMark(of: head) == nil else { return false }
-        let obstacle = head?.obstacleToSiteLink
+        let obstacle = head.flatMap { LinkedVersioning($0).obstacle }
         try await exchange.ledger.report(obstacle, of: stem, title: "bucket \(table.path)")
         if let head, obstacle == nil, head.siteDestination == nil || head.siteID == nil || Versioning(head) != .kept {
-            let items = head.itemsForSiteLink(id: loop.timestamps.next(), keepDays: link.terms.keepDays)
+            let items = LinkedVersioning(head).missingItems(id: loop.timestamps.next(), keepDays: link.terms.keepDays)
             try await ContainerChanges(loop, table).post(metadata: items, state: state)
             return false
         }
@@ -239,6 +240,6 @@ package final class SiteWorker: @unchecked Sendable {
             buckets.note(error, table)
         }
         // Another pass confirms it.
-        needsRelease = true
+        releasePasses = max(releasePasses, 1)
     }
 }
