@@ -109,6 +109,12 @@ bench-snapshots: release
 	scripts/install-dependencies ci
 	.venv/bin/python benchmarks/Snapshots/bench.py $(ARGS)
 
+# A bucket's conversion from replicas to 4+2. `make bench-conversion ARGS="--objects 64"`.
+.PHONY: bench-conversion
+bench-conversion: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Conversion/bench.py $(ARGS)
+
 # CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
 bench-compression: release
 	python3 benchmarks/Compression/bench.py $(ARGS)

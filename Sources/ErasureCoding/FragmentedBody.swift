@@ -16,17 +16,12 @@ package struct FragmentedBody: Equatable, Sendable {
     private static let magic: UInt32 = 0x5246_4543  // "RFEC"
     private static let version: UInt8 = 1
 
-    /// - Parameter nonce: a timestamp that is used for nothing else.
-    package init(object: PathHash, nonce: Timestamp, layout: StripeLayout) {
-        id = Self.id(of: object, nonce: nonce)
-        self.layout = layout
-    }
-
     package init(id: UInt64, layout: StripeLayout, size: Int64) {
         (self.id, self.layout, self.size) = (id, layout, size)
     }
 
-    static func id(of object: PathHash, nonce: Timestamp) -> UInt64 {
+    /// - Parameter nonce: a timestamp that is used for nothing else.
+    package static func id(of object: PathHash, nonce: Timestamp) -> UInt64 {
         // Indexes use the low bits of a key as its hash. This mixing is one-to-one.
         var value = nonce.rawValue &+ object.low
         value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9

@@ -2,7 +2,8 @@ package import NIOCore
 package import Ring
 package import StorageWire
 
-/// What the record of a copy has in place of its body: the links that hold the bytes, in order.
+/// What a record has in place of its body if it is a copy, or its bytes are in another storage policy: the links that
+/// hold the bytes, in order.
 ///
 /// Format: Documentation/formats/shared-body.md.
 package struct SharedBody: Equatable, Sendable {
@@ -25,25 +26,31 @@ package struct SharedBody: Equatable, Sendable {
     }
 
     package let extents: [Extent]
+    /// The storage policy of the links, if that is not the record's.
+    package let policy: UInt8?
 
     package static let maxExtents = 1024
     private static let magic: UInt32 = 0x5246_5342  // "RFSB"
     private static let version: UInt8 = 1
+    private static let policyVersion: UInt8 = 2
     private static let (headBytes, extentBytes) = (5, 38)
 
-    package init(_ extents: [Extent]) { self.extents = extents }
+    package init(_ extents: [Extent], policy: UInt8? = nil) {
+        self.extents = extents
+        self.policy = policy
+    }
 
     package var size: Int64 { extents.reduce(0) { $0 &+ $1.size } }
 
     /// Whether it can be stored: a reference is known by being shorter than the size in its head.
     package var isValid: Bool {
         (1...Self.maxExtents).contains(extents.count) && extents.allSatisfy { (1..<1 << 50).contains($0.size) }
-            && size > Self.headBytes + extents.count * Self.extentBytes
+            && size > Self.headBytes + (policy == nil ? 0 : 1) + extents.count * Self.extentBytes
     }
 
     /// Whether the body of a record, which need not be at hand, may be a reference.
     package static func mayBeIn(_ record: ObjectReply) -> Bool {
-        (headBytes + extentBytes...headBytes + maxExtents * extentBytes).contains(Int(clamping: record.bodyLength))
+        (headBytes + extentBytes...headBytes + 1 + maxExtents * extentBytes).contains(Int(clamping: record.bodyLength))
             && ObjectHead.size(of: record.head) > record.bodyLength
     }
 
@@ -55,8 +62,11 @@ package struct SharedBody: Equatable, Sendable {
     /// `nil` for any other record.
     package init?(of record: ObjectReply) {
         guard Self.isReference(record), var body = record.body,
-            body.readMultipleIntegers(as: (UInt32, UInt8).self)?.1 == Self.version
+            let (_, version) = body.readMultipleIntegers(as: (UInt32, UInt8).self),
+            version == Self.version || version == Self.policyVersion
         else { return nil }
+        policy = version == Self.version ? nil : body.readInteger()
+        guard !Fragment.isSpace(policy ?? 0) else { return nil }
         var extents: [Extent] = []
         while let (high, low, size, origin, data, parity, unit) = body.readMultipleIntegers(
             as: (UInt64, UInt64, Int64, UInt64, UInt8, UInt8, UInt32).self)
@@ -76,7 +86,8 @@ package struct SharedBody: Equatable, Sendable {
 
     package func encoded() -> ByteBuffer {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.magic, Self.version)
+        buffer.writeMultipleIntegers(Self.magic, policy == nil ? Self.version : Self.policyVersion)
+        if let policy { buffer.writeInteger(policy) }
         for extent in extents {
             let scheme = extent.layout?.scheme
             buffer.writeMultipleIntegers(
@@ -92,28 +103,32 @@ package struct SharedBody: Equatable, Sendable {
 package struct BodyLink: Equatable, Sendable {
     /// The hash of the copy.
     package let owner: PathHash
+    /// The storage policy of the copy's record, if that is not the link's.
+    package let ownerPolicy: UInt8?
     /// Tells the first body from others of its object: `origin(of:at:)`, or the id of the fragments.
     package let origin: UInt64
 
     /// The top bits of the second half of each link's hash, so that the index shows which objects may be links.
     private static let (mark, markShift): (UInt64, UInt64) = (0xB0D1, 48)
 
-    package init(owner: PathHash, origin: UInt64) {
+    package init(owner: PathHash, ownerPolicy: UInt8? = nil, origin: UInt64) {
         self.owner = owner
+        self.ownerPolicy = ownerPolicy
         self.origin = origin
     }
 
     /// `nil` for the head of anything else.
     package init?(head encoded: ByteBuffer) {
-        guard let head = try? ObjectHead(decoding: encoded), head.account.isEmpty, head.contentType.count == 8,
-            let owner = Fragment.object(ofHead: encoded),
+        guard let head = try? ObjectHead(decoding: encoded), head.account.isEmpty,
+            (8...9).contains(head.contentType.count), let owner = Fragment.object(ofHead: encoded),
             let origin: UInt64 = ByteBuffer(bytes: head.contentType).peekInteger()
         else { return nil }
-        self.init(owner: owner, origin: origin)
+        self.init(owner: owner, ownerPolicy: head.contentType.dropFirst(8).first, origin: origin)
     }
 
     package func head(length: Int64) -> ByteBuffer {
-        Fragment.head(object: owner, length: length, type: withUnsafeBytes(of: origin.bigEndian) { Array($0) })
+        let type = withUnsafeBytes(of: origin.bigEndian) { Array($0) } + (ownerPolicy.map { [$0] } ?? [])
+        return Fragment.head(object: owner, length: length, type: type)
     }
 
     /// A new key beside a stored body.

@@ -176,6 +176,22 @@ extension StorageServices {
             timestamps: surroundings.timestamps, source: source)
     }
 
+    static func conversions(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> ConversionWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.tables(.container, on: $0, from: $1, selectedAs: "conversion", limit: 64, eventLoop: eventLoop) {
+                head in
+                ConversionWorker.concerns(head)
+            }
+        }
+        // Somebody waits for it to start, and a pass without work reads nothing.
+        return ConversionWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: min(times.interval, .seconds(5)),
+            timestamps: surroundings.timestamps, source: source)
+    }
+
     static func upgrades(
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings,
         isInMinIOsPlace: @escaping @Sendable () -> Bool

@@ -61,6 +61,7 @@ package final class StorageServices: Sendable {
     private let snapshots: SnapshotWorker
     private let fills: FillWorker
     private let usage: UsageWorker
+    private let conversions: ConversionWorker
     private let upgrades: UpgradeWorker
     private let sharder: ShardWorker
     private let containers: ContainerServer
@@ -223,6 +224,7 @@ package final class StorageServices: Sendable {
         snapshots = Self.snapshots(of: containers, rings, times, background)
         fills = Self.fills(of: containers, rings, times, background)
         usage = Self.usage(of: containers, rings, times, background)
+        conversions = Self.conversions(of: containers, rings, times, background)
         upgrades = Self.upgrades(of: containers, rings, times, background) { [subjects, clock = surroundings.clock] in
             subjects.value.withLock { $0 }?.hasMinIORoot(now: UInt64(clamping: clock.seconds)) ?? false
         }
@@ -262,6 +264,7 @@ package final class StorageServices: Sendable {
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
             sharder.control, rules.control, upgrades.control, snapshots.control, fills.control, usage.control,
+            conversions.control,
         ] + (site?.controls ?? [])
     }
 
@@ -285,6 +288,7 @@ package final class StorageServices: Sendable {
         snapshots.start()
         fills.start()
         usage.start()
+        conversions.start()
         bucketReplication.start()
         sharder.start()
         if startsBehind {
@@ -319,6 +323,7 @@ package final class StorageServices: Sendable {
         snapshots.stop()
         fills.stop()
         usage.stop()
+        conversions.stop()
         bucketReplication.stop()
         sharder.stop()
         containers.use(forwarder: nil)

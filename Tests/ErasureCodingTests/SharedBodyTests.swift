@@ -24,6 +24,17 @@ struct SharedBodyTests {
         #expect(Array(body.encoded().readableBytesView) == Self.stored)
     }
 
+    @Test func aBodyInAnotherPolicyAndItsLinkNameEachOthersPolicy() throws {
+        let stored = Array("RFSB".utf8) + [2, 7] + Self.stored.dropFirst(5)
+        let body = try #require(SharedBody(of: record(stored, size: 1 << 20)))
+        #expect(body.policy == 7 && body.extents == SharedBody(of: record(Self.stored, size: 1 << 20))?.extents)
+        #expect(Array(body.encoded().readableBytesView) == stored)
+        for policy: UInt8? in [nil, 0, 3] {
+            let link = BodyLink(owner: PathHash(high: 1, low: 2), ownerPolicy: policy, origin: 3)
+            #expect(BodyLink(head: link.head(length: 9)) == link)
+        }
+    }
+
     @Test func aBodyThatAUserWroteIsNoReference() {
         #expect(!SharedBody.isReference(record(Self.stored, size: Int64(Self.stored.count))))
     }

@@ -29,6 +29,8 @@ struct BucketSimulationTests {
         case idleUploads
         /// Writers and paused nodes meet the cut, and clients meet a fill or a restore.
         case cut, fork, restore, foreignBase
+        /// Clients, snapshots and crashes meet a change of the storage policy.
+        case conversion
 
         var features: Set<BucketFeature> {
             switch self {
@@ -50,6 +52,7 @@ struct BucketSimulationTests {
             case .cut: [.snapshots, .conditions, .linkFaults]
             case .fork: [.forks, .versioning, .multipart, .bucketDeletion]
             case .restore: [.restores, .versioning, .multipart]
+            case .conversion: [.conversions, .versioning, .multipart, .snapshots, .crashes]
             case .foreignBase: [.foreignBase, .conditions, .crashes]
             }
         }

@@ -3,6 +3,7 @@ import ClusterMap
 import ErasureCoding
 import Glibc
 import NIOCore
+import Proxy
 import Ring
 import StorageWire
 
@@ -101,12 +102,15 @@ private struct PolicyRemoval {
                 for reply in own.map({ ask(.head(TableAddress(device: id, kind: .container, hash: $0.hash))) }) {
                     guard case .table(let table) = try reply.wait() else { throw silent }
                     guard let head = try table.head.map({ try TableHead(decoding: $0) }),
-                        head.policy == index && head.put > head.deleted
+                        (head.policy == index || head.bodyPolicy == index) && head.put > head.deleted
                             || table.sums.contains(where: { $0.policy == index })
                     else { continue }
                     let path = String(decoding: head.account + [UInt8(ascii: "/")] + head.container, as: UTF8.self)
                     throw CommandError(
-                        "the container \(path.debugDescription) uses \(name): delete it or its objects first")
+                        "the container \(path.debugDescription) uses \(name): "
+                            + (head.policy == index || head.bodyPolicy != index
+                                ? "delete it or its objects first"
+                                : "convert it with `ringfort bucket set --storage-policy`"))
                 }
                 range =
                     page.isWhole
@@ -123,8 +127,9 @@ private struct PolicyRemoval {
                     }
                     guard page.versions.allSatisfy({ $0.kind == .tombstone }) else {
                         throw CommandError(
-                            "device \(node.name)/\(device.name) still has objects of \(name). The replicators clear "
-                                + "deleted ones within minutes, unless they are paused")
+                            "device \(node.name)/\(device.name) still has objects of \(name), which may have "
+                                + "moved there, or wait for a conversion. The replicators clear deleted ones within minutes, unless they are paused"
+                        )
                     }
                     first = page.isWhole ? nil : page.versions.last?.hash.successor
                 }

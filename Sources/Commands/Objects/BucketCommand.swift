@@ -26,8 +26,12 @@ enum BucketCommand {
             let bucket = Bucket(name, client)
             let quota = try settings.quotaAccess(to: bucket)
             try settings.rules.confirmLock(of: bucket, present: nil, settings.confirmation)
-            try bucket.create(withLock: settings.rules.lock != nil, dialect: settings.dialect)
-            do { try settings.apply(to: bucket, quota) } catch {
+            try bucket.create(
+                withLock: settings.rules.lock != nil, dialect: settings.dialect, storagePolicy: settings.storagePolicy)
+            do {
+                if settings.storagePolicy != nil { _ = try bucket.requireStorage() }
+                try settings.apply(to: bucket, quota)
+            } catch {
                 throw CommandError("the bucket \(bucket.name) was created, but not configured: \(error)")
             }
             access.show(JSONValue(fields: ["name": bucket.name]), or: "Created the bucket \(bucket.name).")
@@ -60,20 +64,25 @@ enum BucketCommand {
     struct Change: EndpointCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Change a bucket's versioning, access, lifecycle, lock, encryption or limits.",
+            abstract: "Change a bucket's versioning, access, lifecycle, lock, encryption, limits or storage policy.",
             discussion: """
                 Settings that are not named stay as they are. An age replaces that of every lifecycle rule for the \
                 whole bucket, and is refused if a rule for a part of it would delete earlier.
 
                   ringfort bucket set photos --quota 10GiB --public on
                   ringfort bucket set logs --expire-after 90d --encryption on
+                  ringfort bucket set backups --storage-policy cold
                 """)
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
         @OptionGroup var settings: BucketOptions
+        @OptionGroup var conversion: ConversionOptions
         @OptionGroup var access: EndpointOptions
 
         func validate() throws {
+            guard settings.storagePolicy != nil || !conversion.noWait && !conversion.raiseLater else {
+                throw ValidationError("--no-wait and --raise-later need --storage-policy.")
+            }
             guard !settings.isEmpty else {
                 throw ValidationError("Give --versioning, --public, --quota or another setting; --help lists them.")
             }
@@ -83,7 +92,11 @@ enum BucketCommand {
             let bucket = Bucket(name, client)
             let quota = try settings.quotaAccess(to: bucket)
             try settings.rules.confirmLock(of: bucket, present: BucketConfiguration(of: bucket), settings.confirmation)
+            if let policy = settings.storagePolicy {
+                try bucket.convert(to: policy, raisesLater: conversion.raiseLater)
+            }
             try settings.apply(to: bucket, quota)
+            if settings.storagePolicy != nil { try conversion.wait(for: bucket) }
             try show(bucket, json: access.json)
         }
     }
@@ -190,6 +203,7 @@ enum BucketCommand {
         if let dialect = try bucket.dialect()?.rawValue, dialect != "s3" {
             rows.append(("Dialect", dialect, JSONMember("dialect", .string(dialect))))
         }
+        rows += try bucket.storage()?.rows ?? []
         rows += try ruleRows(of: BucketConfiguration(of: bucket), json: json)
         // A login's keys work even while the identity service cannot be reached.
         if let quota = try? BucketQuota(of: bucket), let usage = try quota.usage() {

@@ -59,12 +59,24 @@ struct BucketOptions: ParsableArguments {
             valueName: "name"))
     var dialect: Bucket.Dialect?
 
+    @Option(
+        help: ArgumentHelp(
+            "Store its objects in this policy; `ringfort policy list` shows them. Only on Ringfort.",
+            discussion: "An existing bucket is converted in place, while it serves.", valueName: "name"))
+    var storagePolicy: String?
+
     @OptionGroup var confirmation: Confirmation
 
-    var isEmpty: Bool { versioning == nil && publicReading == nil && dialect == nil && rules.isEmpty && !needsSwift }
+    var isEmpty: Bool {
+        versioning == nil && publicReading == nil && dialect == nil && storagePolicy == nil && rules.isEmpty
+            && !needsSwift
+    }
     private var needsSwift: Bool { quota != nil || maxObjects != nil || auditObjects != nil || !rates.isEmpty }
 
     func validate() throws {
+        guard storagePolicy.map({ !$0.isEmpty && $0.utf8.allSatisfy { (33...126).contains($0) } }) ?? true else {
+            throw ValidationError("--storage-policy needs a name that `ringfort policy list` shows.")
+        }
         guard rules.lock == nil || versioning != .off else { throw ValidationError("--lock needs versioning.") }
     }
 

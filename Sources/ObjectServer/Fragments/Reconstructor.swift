@@ -37,14 +37,11 @@ final class Reconstructor: @unchecked Sendable {
         var key: ObjectKey
         var device: UInt16
         var log: DeviceLog
-        /// The storage policy, not the key space.
-        var policy: UInt8
-        var records: Ring
         var placement: FragmentPlacement
         var primaries: [UInt16]
         var own: ObjectVersion
         /// The object that the device's damaged fragment belongs to, if that can still be read.
-        var ownerOfDamaged: PathHash?
+        var ownerOfDamaged: ObjectKey?
         /// A device that wants to give up its copy.
         var leavingDevice: UInt16?
         var turn: FragmentLane.Turn
@@ -67,7 +64,7 @@ final class Reconstructor: @unchecked Sendable {
 
     private var reported: Set<ObjectKey> = []
     /// Bodies that had too few fragments, and the objects that they belong to.
-    private var incomplete: [ObjectKey: PathHash] = [:]
+    private var incomplete: [ObjectKey: ObjectKey] = [:]
 
     private static let timeout = TimeAmount.seconds(10)
     private static let maximumSightings = 100_000
@@ -92,9 +89,9 @@ final class Reconstructor: @unchecked Sendable {
         _ version: ReplicaVersion, space: UInt8, on device: UInt16, _ log: DeviceLog, from source: UInt16,
         in turn: FragmentLane.Turn
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
-        guard let policy = Fragment.policy(ofSpace: space), let whole = settings.placement(policy),
-            let placement = whole.fragments
-        else { return failed(.busy, "the storage policy is not known here yet") }
+        guard let placement = Fragment.policy(ofSpace: space).flatMap(settings.placement)?.fragments else {
+            return failed(.busy, "the storage policy is not known here yet")
+        }
         let key = ObjectKey(policy: space, hash: version.hash)
         if version.kind == .tombstone { return write(.delete(key, timestamp: version.timestamp.rawValue), to: log) }
         let read = log.workers.run(on: eventLoop, as: .repair) { () -> (ObjectVersion, ByteBuffer?) in
@@ -103,9 +100,9 @@ final class Reconstructor: @unchecked Sendable {
         }
         return read.assumeIsolated().flatMap { [self] own, damagedHead -> EventLoopFuture<Outcome> in
             let subject = Subject(
-                key: key, device: device, log: log, policy: policy, records: whole.replicas, placement: placement,
+                key: key, device: device, log: log, placement: placement,
                 primaries: placement.primaries(of: key.hash), own: own,
-                ownerOfDamaged: damagedHead.flatMap(Fragment.object(ofHead:)),
+                ownerOfDamaged: damagedHead.flatMap(key.owner(inHead:)),
                 leavingDevice: version.timestamp.rawValue == .max ? source : nil, turn: turn)
             if subject.leavingDevice != nil, own.kind == .tombstone || subject.hasOwnFragment {
                 return done(.stored(bytes: 0))
@@ -128,7 +125,7 @@ final class Reconstructor: @unchecked Sendable {
 
     private func examine(_ subject: Subject, _ survey: FragmentSurvey, isSuspect: Bool) -> EventLoopFuture<Outcome> {
         if survey.deletedAt != nil { return delete(subject, survey) }
-        guard let object = survey.copies.first.flatMap({ Fragment.object(ofHead: $0.head) }) else {
+        guard let record = survey.copies.first.flatMap({ subject.key.owner(inHead: $0.head) }) else {
             if survey.isComplete, let owner = subject.ownerOfDamaged { noteIncomplete(subject.key, of: owner) }
             return survey.isComplete ? giveUp(subject) : failed(.unreachable, "no fragment is reachable")
         }
@@ -137,8 +134,9 @@ final class Reconstructor: @unchecked Sendable {
         }
         // The age is taken before the records are read: none can be sent after that if the body is old.
         let age = age(of: subject.key)
-        let record = ObjectKey(policy: subject.policy, hash: object)
-        let all = subject.records.primaries(of: object).deviceIDs
+        guard let all = settings.placement(record.policy)?.replicas.primaries(of: record.hash).deviceIDs else {
+            return repair(subject, survey, confirmedAt: survey.confirmedAt, use: .unknown)
+        }
         let remaining = all.filter { !subject.placement.removed.contains($0) }
         // Removed devices never reply, so the others decide, as long as they are a majority.
         let replicas = Quorum(replicas: all.count).isMajority(remaining.count) ? remaining : all
@@ -146,7 +144,7 @@ final class Reconstructor: @unchecked Sendable {
             let records = zip(replies, replicas).map { HeldObject($0, on: $1) }
             let use = BodyUse(of: subject.key.hash.low, records)
             if case .referenced = use {
-                reportIfLost(subject, survey, of: object, records)
+                reportIfLost(subject, survey, of: record, records)
                 if survey.confirmedAt != nil { resetAge(of: subject.key) }
             }
             if use.isGarbage(confirmedAt: survey.confirmedAt, age: age, settings) { return delete(subject, survey) }
@@ -182,18 +180,18 @@ final class Reconstructor: @unchecked Sendable {
         }.assumeIsolated().map { lost }.nonisolated()
     }
 
-    private func loss(of body: ObjectKey, of object: PathHash) -> EventLoopFuture<LostObject?> {
-        guard let policy = Fragment.policy(ofSpace: body.policy), let whole = settings.placement(policy),
-            let placement = whole.fragments
+    private func loss(of body: ObjectKey, of object: ObjectKey) -> EventLoopFuture<LostObject?> {
+        guard let placement = Fragment.policy(ofSpace: body.policy).flatMap(settings.placement)?.fragments,
+            let replicas = settings.placement(object.policy)?.replicas.primaries(of: object.hash).deviceIDs
         else { return eventLoop.makeSucceededFuture(nil) }
-        let (holders, replicas) = (placement.holders(of: body.hash), whole.replicas.primaries(of: object).deviceIDs)
-        let records = ask(replicas, ObjectKey(policy: policy, hash: object), .body, isOwn: false)
+        let holders = placement.holders(of: body.hash)
+        let records = ask(replicas, object, .body, isOwn: false)
         return ask(holders, body, .head, isOwn: true).and(records).assumeIsolated().map { [self] fragments, records in
             let survey = FragmentSurvey(Array(zip(holders, fragments)), scheme: placement.scheme)
             let held = zip(records, replicas).map { HeldObject($0, on: $1) }
             switch BodyUse(of: body.hash.low, held) {
             case .referenced where Set(survey.copies.map(\.index)).count < placement.scheme.data:
-                return LostObject(object, head: held.lazy.compactMap { $0?.object?.head }.first)
+                return LostObject(object.hash, head: held.lazy.compactMap { $0?.object?.head }.first)
             case .referenced, .unreferenced: incomplete[body] = nil
             case .unknown: break
             }
@@ -201,12 +199,12 @@ final class Reconstructor: @unchecked Sendable {
         }.nonisolated()
     }
 
-    private func noteIncomplete(_ body: ObjectKey, of object: PathHash) {
+    private func noteIncomplete(_ body: ObjectKey, of object: ObjectKey) {
         if incomplete.count < LossSurvey.maxObjects { incomplete[body] = object }
     }
 
     private func reportIfLost(
-        _ subject: Subject, _ survey: FragmentSurvey, of object: PathHash, _ records: [HeldObject?]
+        _ subject: Subject, _ survey: FragmentSurvey, of object: ObjectKey, _ records: [HeldObject?]
     ) {
         let found = Set(survey.copies.map(\.index)).count
         guard survey.isComplete, found < subject.placement.scheme.data else { return }

@@ -5,7 +5,7 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Deletes the links of copies that have been replaced or deleted, by the same rules as unused fragments.
+/// Deletes the links of objects that have been replaced or deleted, by the same rules as unused fragments.
 ///
 /// A partition's first primary does it. The device remembers its links, and each pass goes on through them for a while.
 /// A copy's record is looked up only if the digest around it has changed. Unchecked: bound to its event loop.
@@ -43,13 +43,13 @@ final class LinkSweep: @unchecked Sendable {
     /// What the device remembers of a link.
     private struct Summary: Sendable {
         /// `nil` if the link could not be read.
-        var owner: PathHash?
+        var owner: ObjectKey?
         var confirmedAt: Timestamp?
     }
 
     private struct Link: Sendable {
         var key: ObjectKey
-        var owner: PathHash
+        var owner: ObjectKey
         var object: StoredObject
 
         var confirmedAt: Timestamp? { [Timestamp(rawValue: object.timestamp)].first(where: Fragment.isConfirmed) }
@@ -101,7 +101,7 @@ final class LinkSweep: @unchecked Sendable {
             try Self.links(space, ring).page(of: log, from: first, limit: Self.linksPerStep)
         }
         return page.flatMap { [self] links, next in
-            digests(around: links.compactMap(\.value.owner), space).flatMap { [self] digests in
+            digests(around: links.compactMap(\.value.owner)).flatMap { [self] digests in
                 BoundedTasks.run(links.count, width: Self.width, on: eventLoop) { [self] in
                     let (hash, link) = links[$0]
                     return isInUse(hash, link, digest: link.owner.flatMap { digests[$0] }, space).flatMap { [self] in
@@ -136,31 +136,32 @@ final class LinkSweep: @unchecked Sendable {
         guard case .live(var object) = try log.object(key, body: .none, mayBlock: true),
             // `FragmentScan` leaves all fragments whose keys look like links' to this sweep.
             Fragment.isSpace(key.policy) || BodyLink(head: object.metadata) != nil,
-            let owner = Fragment.object(ofHead: object.metadata)
+            let owner = key.owner(inHead: object.metadata)
         else { return nil }
         object.body = .inline(ByteBuffer())
         return Link(key: key, owner: owner, object: object)
     }
 
-    private func record(of owner: PathHash, _ space: Space) -> (key: ObjectKey, replicas: [UInt16]) {
-        let key = ObjectKey(policy: Fragment.policy(ofSpace: space.keys) ?? space.keys, hash: owner)
-        return (key, settings.placement(key.policy)?.replicas.primaries(of: owner).deviceIDs ?? [])
+    private func replicas(of record: ObjectKey) -> [UInt16] {
+        settings.placement(record.policy)?.replicas.primaries(of: record.hash).deviceIDs ?? []
     }
 
     /// For each record, the digest of the hashes around it on its first replica, if that replies. Never fails.
-    private func digests(around owners: [PathHash], _ space: Space) -> EventLoopFuture<[PathHash: UInt64]> {
-        var byDevice: [UInt16: [PathHash]] = [:]
+    private func digests(around owners: [ObjectKey]) -> EventLoopFuture<[ObjectKey: UInt64]> {
+        var bySpace: [Space: [ObjectKey]] = [:]
         for owner in owners {
-            if let device = record(of: owner, space).replicas.first { byDevice[device, default: []].append(owner) }
+            guard let device = replicas(of: owner).first else { continue }
+            bySpace[Space(device: device, keys: owner.policy), default: []].append(owner)
         }
-        let replies = byDevice.sorted { $0.key < $1.key }.compactMap { device, owners in
-            let ranges = owners.map { UInt32($0.partition(partPower: Self.digestPower)) }
+        let groups = bySpace.sorted { ($0.key.device, $0.key.keys) < ($1.key.device, $1.key.keys) }
+        let replies = groups.compactMap { space, owners in
+            let ranges = owners.map { UInt32($0.hash.partition(partPower: Self.digestPower)) }
             let query = DigestQuery(
-                device: device, policy: record(of: owners[0], space).key.policy, partPower: UInt8(Self.digestPower),
+                device: space.device, policy: space.keys, partPower: UInt8(Self.digestPower),
                 partitions: Set(ranges).sorted())
-            let reply = server.nodes.node(ofDevice: device)?
+            let reply = server.nodes.node(ofDevice: space.device)?
                 .ask(.replication(.digests(query)), within: Self.timeout, on: eventLoop)
-            return reply?.map { reply -> [(PathHash, UInt64)] in
+            return reply?.map { reply -> [(ObjectKey, UInt64)] in
                 guard case .replication(.digests(let digests)) = reply else { return [] }
                 let byRange = Dictionary(uniqueKeysWithValues: zip(query.partitions, digests))
                 return zip(owners, ranges).compactMap { owner, range in byRange[range].map { (owner, $0) } }
@@ -178,8 +179,8 @@ final class LinkSweep: @unchecked Sendable {
         let evidence = digest.flatMap { $0 == 0 ? nil : Evidence(confirmedAt: link.confirmedAt, digest: $0) }
         if let evidence, knowledge[space]?.inUse[hash] == evidence { return eventLoop.makeSucceededFuture(true) }
         knowledge[space]?.inUse[hash] = nil
-        guard let owner = link.owner else { return eventLoop.makeSucceededFuture(false) }
-        let (record, replicas) = record(of: owner, space)
+        guard let record = link.owner else { return eventLoop.makeSucceededFuture(false) }
+        let replicas = replicas(of: record)
         guard let first = replicas.first else { return eventLoop.makeSucceededFuture(true) }
         let version = server.ask(first, record, .version, within: Self.timeout, on: eventLoop).flatMap { [self] held in
             guard held == nil, let last = replicas.last else { return eventLoop.makeSucceededFuture(held) }
@@ -200,12 +201,12 @@ final class LinkSweep: @unchecked Sendable {
     private func examine(_ hash: PathHash, _ space: Space, _ log: DeviceLog, _ ring: Ring) -> EventLoopFuture<Void> {
         let key = ObjectKey(policy: space.keys, hash: hash)
         return log.workers.run(on: eventLoop) { try? Self.link(key, in: log) }.flatMap { [self] link in
-            guard let link, case let (record, replicas) = record(of: link.owner, space), !replicas.isEmpty else {
+            guard let link, case let replicas = replicas(of: link.owner), !replicas.isEmpty else {
                 return eventLoop.makeSucceededVoidFuture()
             }
             // The age is taken before the records are read: none can be sent after that if the link is old.
             let age = age(of: link.key.hash, in: space)
-            let records = replicas.map { server.ask($0, record, .body, within: Self.timeout, on: eventLoop) }
+            let records = replicas.map { server.ask($0, link.owner, .body, within: Self.timeout, on: eventLoop) }
             return EventLoopFuture.whenAllSucceed(records, on: eventLoop).flatMap { [self] records in
                 act(on: Self.use(of: link, records), link, age: age, space, ring)
             }

@@ -113,16 +113,16 @@ final class LossSurvey: @unchecked Sendable {
             // If no majority can have had the version, it is of a write that failed, and `DamageRepair` discards it.
             let isDispensable = witnesses.count >= Quorum(replicas: primaries.count).witnesses
             guard !isReplaceable, !isDispensable else { return eventLoop.makeSucceededFuture(nil) }
-            guard let owner = damaged.head.flatMap(BodyLink.init(head:))?.owner else {
+            guard let head = damaged.head, BodyLink(head: head) != nil, let owner = key.owner(inHead: head) else {
                 return eventLoop.makeSucceededFuture(LostObject(key.hash, head: damaged.head))
             }
-            return loss(ofCopy: ObjectKey(policy: key.policy, hash: owner), in: ring)
+            return loss(ofCopy: owner)
         }
     }
 
     /// A link holds the body of a copy, which has the name.
-    private func loss(ofCopy key: ObjectKey, in ring: Ring) -> EventLoopFuture<LostObject?> {
-        ask(ring.primaries(of: key.hash).deviceIDs, key, .head).map { held in
+    private func loss(ofCopy key: ObjectKey) -> EventLoopFuture<LostObject?> {
+        ask(rings()[key.policy]?.primaries(of: key.hash).deviceIDs ?? [], key, .head).map { held in
             held.max { $0.order < $1.order }?.object.map { LostObject(key.hash, head: $0.head) }
         }
     }

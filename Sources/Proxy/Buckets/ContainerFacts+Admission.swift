@@ -24,11 +24,19 @@ extension ContainerFacts: WriteAdmission {
     }
 
     /// Fails unless the bucket is still this one, and takes back a write that has come too late.
-    package func checkAfterWrite(to target: ObjectTarget, at time: Timestamp, on loop: ReplicaLoop)
+    package func checkAfterWrite(to target: ObjectTarget, at time: Timestamp, size: Int64, on loop: ReplicaLoop)
         async throws(OperationError)
     {
         let state = try await currentState(loop)
-        guard sameBucket(state) == nil else { return }
+        if let current = sameBucket(state) {
+            guard current.bodyPolicy != bodyPolicy, target.ownBodyPolicy == nil,
+                size > loop.limits.largestReplicatedBody
+            else { return }
+            // The upload began before a conversion, which may have passed its name by now.
+            let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
+            try await loop.replicas.update(table, metadata: [TableHead.conversionRequest(loop.timestamps.next())])
+            return
+        }
         // The object must not show in a new bucket. The deletion found the bucket empty after this write's time, so the
         // write has replaced nothing.
         if let deleted = state.head?.deleted, time < deleted {

@@ -26,6 +26,8 @@ package final class ContainerFacts: Sendable {
     package let policy: BucketPolicy?
     let publicAccess: PublicAccessBlock?
     package let dialect: BucketDialect
+    /// See `TableHead.bodyPolicy`.
+    let bodyPolicy: UInt8
     package let lock: LockConfiguration?
     package var lifecycle: LifecycleRules? { lifecycleItem?.value }
     package var corsRules: CORSRules? { corsItem?.value }
@@ -99,6 +101,7 @@ package final class ContainerFacts: Sendable {
         policy = head.bucketPolicy
         publicAccess = head.publicAccess
         dialect = head.dialect
+        bodyPolicy = head.bodyPolicy
         lock = head.lock
         lifecycleItem = ParsedOnce(S3Item.lifecycle, of: head) { $0.lifecycle }
         corsItem = ParsedOnce(S3Item.cors, of: head) { $0.corsRules }
@@ -181,7 +184,7 @@ extension ContainerFacts {
         ObjectTarget(
             cluster: cluster, policy: head.policy, account: head.account, container: head.container,
             containerHash: hash, layoutVersion: head.sharding?.layoutVersion ?? 0, object: object
-        )?.with(history: history)
+        )?.with(history: history).with(containerBodyPolicy: bodyPolicy)
     }
 }
 
@@ -200,6 +203,7 @@ extension TableHead {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
                     && ![BucketClosure.item, SnapshotSpace.item, FillProgress.item, ignored].contains($0.name)
                     && !Self.historyItems.contains($0.name) && $0.name != SnapshotSchedule.item
+                    && !Self.conversionItems.contains($0.name)
             }
             return Set(given.map { [$0.name, $0.value] })
         }

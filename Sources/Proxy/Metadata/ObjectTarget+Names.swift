@@ -9,16 +9,19 @@ extension ObjectTarget {
         cluster: Cluster, policy: UInt8, account: [UInt8], container: [UInt8], containerHash: PathHash? = nil,
         layoutVersion: UInt64 = 0, object: [UInt8]
     ) {
+        let named = UploadName.policy(of: object)
         self.init(
-            cluster: cluster, policy: UploadName.policy(of: object) ?? policy, containerPolicy: policy,
+            cluster: cluster, policy: named ?? policy, containerPolicy: policy,
             account: account, container: container,
             containerHash: containerHash ?? cluster.hasher.hash(account: account, container: container),
             layoutVersion: layoutVersion, object: object)
+        if named != nil { self = with(bodyPolicy: named) }
     }
 
     /// Another record of the same container.
     package func beside(_ name: [UInt8]) -> ObjectTarget {
-        ObjectTarget(beside: self, object: name, policy: UploadName.policy(of: name) ?? containerPolicy)
+        let named = UploadName.policy(of: name)
+        return ObjectTarget(beside: self, object: name, policy: named ?? containerPolicy).with(bodyPolicy: named)
     }
 
     /// Where a version of this key is stored.

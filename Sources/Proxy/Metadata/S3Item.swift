@@ -66,6 +66,8 @@ package enum S3Item {
     package static let redirect = Array("s3-redirect".utf8)
     /// Of an object, where that is not the owner of the bucket.
     package static let owner = Array("s3-owner".utf8)
+    /// Of a part: the index of the storage policy that a transition has moved its bytes to, in decimal.
+    static let movedPolicy = Array("s3-moved-policy".utf8)
     /// Of an upload in parts: the user who has begun it.
     package static let initiator = Array("s3-initiator".utf8)
 

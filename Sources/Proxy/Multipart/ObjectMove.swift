@@ -1,21 +1,23 @@
 import Access
+import Daemon
 import NIOCore
 import StorageWire
 
 /// Moves the bytes of an object to another storage policy. Its name, its modification time and its metadata stay.
 ///
-/// An upload is opened, and the bytes are copied as its parts. Then the object is written again, right after its last
-/// change, and refers to the copies. A client's concurrent change either comes first and ends the move, or comes later
-/// and wins.
+/// Each part moves under its name (`BodyMove`). Then the object is written again, right after its last change, with
+/// its new storage class. A client's concurrent change either comes first and ends the move, or comes later and wins.
 ///
-/// Two nodes may make the same move at once, and one may repeat it. The names and contents of all that is written follow
-/// from the object and the policy, so it does not matter whose write takes effect. For the same reason, a move that has
+/// Until the upgrade from 1.0 is finished, the bytes are copied as the parts of a new upload instead. Their names and
+/// contents follow from the object and the policy, so it does not matter whose write takes effect, and a move that has
 /// failed never deletes its copies. `abandon` does once the object has been replaced, and `UploadSweeper` once it is
 /// gone.
 struct ObjectMove {
     private let upload: MultipartUpload
     private let object: ObjectRecord
     private let policy: UInt8
+
+    private static let concurrentParts = 4
 
     private var loop: ProxyLoop { upload.loop }
     private var changed: Timestamp { object.reply.timestamp }
@@ -34,6 +36,35 @@ struct ObjectMove {
     /// Returns `false` if the object has changed meanwhile, or cannot be moved.
     func run() async throws(OperationError) -> Bool {
         guard try await canRewrite() else { return false }
+        guard loop.cluster.formats >= .release1Point1 else { return try await moveToNewUpload() }
+        if object.type.manifest != nil, try await !moveParts() { return false }
+        guard let source = try await loop.records.open(upload.key, newest: true) else { return false }
+        defer { source.close() }
+        guard source.reply.timestamp == changed else { return false }
+
+        let place = upload.key.with(bodyPolicy: policy)
+        let copy = ObjectUpload(loop, to: place, length: source.head.size)
+        try await ObjectTransfer.send(source, as: source.head, to: copy, sharesBody: true, loop)
+        let predecessor = source.record.predecessorOfRewrite(loop)
+        let head = source.head.with(type: source.record.type(rewrittenAfter: predecessor).with(policy: policy))
+        return try await loop.records.rewrite(with: copy, head, if: changed, after: predecessor)
+    }
+
+    private func moveParts() async throws(OperationError) -> Bool {
+        guard let parts = try await PartsCopy(loop, upload.key, changed: changed).readManifest()?.parts,
+            parts.allSatisfy({ $0.container == upload.key.container })
+        else { return false }
+        var isComplete = true
+        try await loop.executor.forEach(parts.count, width: Self.concurrentParts) { index in
+            let part = upload.key.beside(parts[index].object)
+            try await loop.records.fill(part)
+            let move = BodyMove(loop: loop, target: part.with(bodyPolicy: policy))
+            if try await move.run(isTransition: true) == .postponed { isComplete = false }
+        }
+        return isComplete
+    }
+
+    private func moveToNewUpload() async throws(OperationError) -> Bool {
         let metadata = ObjectMetadata(contentType: StoredType.move(to: policy).bytes)
         try await loop.records.putEmpty(at: upload.record, metadata)
 
@@ -156,21 +187,27 @@ extension Records {
     {
         let upload = ObjectUpload(loop, to: target, length: Int64(body.count))
         upload.write(ByteBuffer(bytes: body))
+        let uploaded = try await upload.finish()
+        var head = head
+        if !body.isEmpty {
+            head.etag = uploaded.etag
+            head.size = uploaded.size
+        }
+        return try await rewrite(with: upload, head, if: changed, after: changed)
+    }
+
+    fileprivate func rewrite(
+        with upload: ObjectUpload, _ head: ObjectHead, if changed: Timestamp, after predecessor: Timestamp
+    ) async throws(OperationError) -> Bool {
         do {
-            let uploaded = try await upload.finish()
-            var head = head
-            if !body.isEmpty {
-                head.etag = uploaded.etag
-                head.size = uploaded.size
-            }
             let isUnchanged: Precondition = { $0?.timestamp == changed ? nil : .conditionFailed }
-            try await commit(upload, head, if: isUnchanged, at: .rightAfter(changed))
+            try await commit(upload, head, if: isUnchanged, at: .rightAfter(predecessor))
             return true
         } catch {
             if error.isFailedCondition { return false }
             // If only a minority has the write, this read makes it count before a client changes what it replaces.
             upload.cancel()
-            _ = try? await lookUp(target, newest: true)
+            _ = try? await lookUp(upload.target, newest: true)
             throw error
         }
     }

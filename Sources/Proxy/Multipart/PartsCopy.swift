@@ -108,11 +108,7 @@ struct PartsCopy {
     ///
     /// - Parameter place: where the part with that number goes.
     func run(to place: @escaping (Int) -> WritePlan) async throws(OperationError) -> Outcome {
-        guard let original = try await loop.records.open(source, newest: true) else { return .changed }
-        defer { original.close() }
-        guard original.reply.timestamp == changed else { return .changed }
-        let manifest = await original.readAll().map { Array($0.readableBytesView) } ?? []
-        guard let parts = LeftSegments.objects(in: manifest) else { throw Self.unreadable }
+        guard let (manifest, parts) = try await readManifest() else { return .changed }
         guard parts.allSatisfy({ $0.container == source.container }) else { return .foreign }
 
         let destination = { (part: SegmentObject) in place(UploadName.number(ofPart: part.object) ?? 0) }
@@ -127,5 +123,15 @@ struct PartsCopy {
         }
         guard let renamed else { throw Self.unreadable }
         return .copied(renamed)
+    }
+
+    /// `nil` if the source is another object by now.
+    func readManifest() async throws(OperationError) -> (text: [UInt8], parts: [SegmentObject])? {
+        guard let original = try await loop.records.open(source, newest: true) else { return nil }
+        defer { original.close() }
+        guard original.reply.timestamp == changed else { return nil }
+        let manifest = await original.readAll().map { Array($0.readableBytesView) } ?? []
+        guard let parts = LeftSegments.objects(in: manifest) else { throw Self.unreadable }
+        return (manifest, parts)
     }
 }

@@ -22,6 +22,9 @@ package struct ObjectRecord {
         type = StoredType(head.contentType)
     }
 
+    /// When a client wrote its bytes, even if they have moved since.
+    var written: Timestamp { type.written ?? reply.dataTimestamp }
+
     /// For a key: the id of the null version that it holds in place of a pointer.
     var nullID: VersionID? { head.currentVersion == nil ? head.nullID(reply) : nil }
 }

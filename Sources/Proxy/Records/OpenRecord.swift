@@ -42,7 +42,7 @@ package struct OpenRecord {
     }
 
     /// The storage policy that has the bytes.
-    var storedPolicy: UInt8 { if case .stored(let read) = body { read.target.policy } else { target.policy } }
+    var storedPolicy: UInt8 { if case .stored(let read) = body { read.bodyPolicy } else { target.policy } }
 
     /// The stored bodies that a copy can share. A foreign base has none.
     package var sources: [BodySource] {

@@ -42,6 +42,8 @@ extension S3Route {
         S3Route(.delete, "ownershipControls", .bucket(.putOwnershipControls, S3Ownership.delete)),
         S3Route(.get, "lifecycle", .bucket(.getLifecycle, S3Lifecycle.get)),
         S3Route(.put, "ringfort-dialect", .bucket(.putOwnershipControls, S3Dialects.put)),
+        S3Route(.get, "ringfort-storage-policy", .bucket(.getBucketLocation, S3StoragePolicies.get)),
+        S3Route(.put, "ringfort-storage-policy", .bucket(.putStoragePolicy, S3StoragePolicies.put)),
         S3Route(.put, "lifecycle", .bucket(.putLifecycle, S3Lifecycle.put)),
         S3Route(.delete, "lifecycle", .bucket(.putLifecycle, S3Lifecycle.delete)),
         S3Route(.get, "object-lock", .bucket(.getObjectLock, S3ObjectLock.getConfiguration)),

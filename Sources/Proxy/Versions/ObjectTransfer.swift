@@ -73,6 +73,7 @@ struct ObjectTransfer {
         var type = original.record.type
         try await Self.send(original, as: head, to: upload, sharesBody: sharesBody && cipher == nil, loop)
         head.etag = original.headAfterCopy.etag
+        head = head.with(S3Item.movedPolicy, nil)
 
         // The copy is in the storage policy of its container, unless it is a manifest whose parts stay where they are.
         let leavesPolicy = type.manifest == nil && type.policy != nil
@@ -90,7 +91,7 @@ struct ObjectTransfer {
         let mayShare =
             sharesBody && original.reply.body == nil && upload.target.mayShareBodies
             && head.size > loop.limits.inlineBody
-            && upload.target.policy == original.record.type.policy ?? original.storedPolicy
+            && upload.target.bodyPolicy == original.storedPolicy
         let isShared = mayShare ? await upload.share(original.sources, etag: head.etag) : false
         if !isShared { try await original.copy(into: upload) }
         let body = try await upload.finish()

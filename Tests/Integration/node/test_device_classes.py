@@ -75,7 +75,7 @@ class ClassTests(unittest.TestCase):
         eventually(lambda: hot.head_object(Key="o").get("StorageClass") == "COLD", "it has moved")
         eventually(lambda: self.objects(HDDS) >= before + 3, "the hard disks have it")
         self.assertEqual(hot.get_object(Key="o")["Body"].read(), body)
-        self.refused("uses cold", "policy", "delete", "cold")
+        self.refused("still has objects of cold", "policy", "delete", "cold")
 
         # A lost SSD can be removed, and the hard disks stand in.
         self.command("device", "remove", "d1", "--force")

@@ -207,6 +207,7 @@ extension Door {
         setting("/main?versioning", versioning, deletes: false),
         setting("/main?acl", "", ["x-amz-acl": "private"], deletes: false),
         [s3("PUT /main?ringfort-dialect", ["x-ringfort-dialect": "minio"])],
+        setting("/main?ringfort-storage-policy", "", ["x-ringfort-storage-policy": "default"], deletes: false),
         setting("/main?tagging", tags), setting("/main?cors", cors), setting("/main?website", website),
         setting("/main?policy", policy("Deny", on: "main").replacing("s3:*", with: "s3:GetObject")),
         setting("/main?publicAccessBlock", xml("PublicAccessBlockConfiguration/BlockPublicAcls", "true")),

@@ -105,6 +105,7 @@ import Throttling
         "UploadSweeper": .unneeded(because: "It finishes or cleans up after writes that the gate has admitted."),
         "SnapshotWorker": .unneeded(because: "It frees what deletions have left, and no policy may stop a schedule."),
         "FillWorker": .unneeded(because: "It copies into a bucket what that already shows."),
+        "ConversionWorker": .unneeded(because: "It stores the same bytes elsewhere, as a request has asked."),
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "SiteWorker": .unneeded(because: "An operator links the sites, and the policies travel with the objects."),
         "SiteExchange": .unneeded(because: "It exchanges users and settings, and no object."),

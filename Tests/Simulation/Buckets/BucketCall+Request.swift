@@ -83,6 +83,7 @@ extension BucketCall {
         }
         if case .configure(let setting, let value) = action { headers += setting.headers(for: value) }
         if action == .dialect { headers.append(("x-ringfort-dialect", "minio")) }
+        if case .convert(let policy) = action { headers.append(("x-ringfort-storage-policy", policy)) }
         if case .fork(let parent, let snapshot) = action {
             headers.append(("x-tigris-fork-source-bucket", parent))
             if let snapshot { headers.append(("x-tigris-fork-source-bucket-snapshot", snapshot)) }
@@ -152,6 +153,7 @@ extension BucketCall {
         case .versioning(let isOn):
             ("PUT", "?versioning", xml("VersioningConfiguration/Status", isOn ? "Enabled" : "Suspended"))
         case .dialect: ("PUT", "?ringfort-dialect", [])
+        case .convert: ("PUT", "?ringfort-storage-policy", [])
         case .enableLock: ("PUT", "?object-lock", xml("ObjectLockConfiguration/ObjectLockEnabled", "Enabled"))
         case .lifecycle(let rule?): ("PUT", "?lifecycle", document(of: rule))
         case .lifecycle(nil): ("DELETE", "?lifecycle", [])

@@ -101,7 +101,7 @@ extension BucketCall {
         case .hold: [400, 404, 405]
         case .retain: [400, 403, 404, 405]
         case .restore, .replication: [400, 404]
-        case .get, .abort, .createBucket, .deleteBucket, .versioning, .enableLock, .dialect: [404, 409]
+        case .get, .abort, .createBucket, .deleteBucket, .versioning, .enableLock, .dialect, .convert: [404, 409]
         case .beginUpload, .putPart, .listParts, .list, .listVersions, .listSnapshots, .lifecycle, .show: [404]
         case .configure: [400, 404, 409]
         case .notifications, .inventory, .sync: []

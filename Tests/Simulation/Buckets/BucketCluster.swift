@@ -30,6 +30,8 @@ final class BucketCluster {
     let outside = Life(0)
     /// Of each object and listing.
     let copies: Int
+    /// By index.
+    let policyNames: [String]
     private let name: String
     private let logger: Logger
     private let hasSingleProxy: Bool
@@ -93,11 +95,15 @@ final class BucketCluster {
             BucketFeature.fewerCopies.union([.erasureCoding, .singleProxy, .skew, .previousFormats]))
         let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil
         let devices = scale?.devices ?? (features.contains(.lostListings) ? 9 : nodeCount)
-        let built = try Self.rings(devices: devices, copies: copies, erasure: erasure, isUniform: scale != nil)
+        var policies = [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "cold")]
+        if features.contains(.conversions), copies == 3 {
+            policies.append(MapPolicy(name: "coded", erasure: ErasureScheme(data: 2, parity: 1)))
+        }
+        policyNames = policies.map(\.name)
+        let built = try Self.rings(devices: devices, copies: copies, policies: policies, isUniform: scale != nil)
         var rings = ClusterRings(
             version: 1, hasher: PathHasher(prefix: [], suffix: Array("\(world.random.next())".utf8)),
-            account: built[0], container: built[1], objects: [built[2], built[3]], previous: nil,
-            policies: [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "cold")],
+            account: built[0], container: built[1], objects: Array(built[2...]), previous: nil, policies: policies,
             hasOtherProxies: !hasSingleProxy)
         rings.formats = features.contains(.previousFormats) ? .release1 : .current
         // Tombstones outlast the calendar: a node that is down during a jump has not really been away for days.
@@ -129,10 +135,10 @@ final class BucketCluster {
         }
     }
 
-    /// Of accounts, containers and two policies. Devices beyond the first three hold the containers, as SSDs would.
-    private static func rings(devices: Int, copies: Int, erasure: ErasureScheme?, isUniform: Bool) throws -> [Ring] {
-        try (0..<4).map { index in
-            let replicas = index == 2 ? erasure?.fragments ?? copies : copies
+    /// Of accounts, containers and policies. Devices beyond the first three hold the containers, as SSDs would.
+    private static func rings(devices: Int, copies: Int, policies: [MapPolicy], isUniform: Bool) throws -> [Ring] {
+        try (0..<2 + policies.count).map { index in
+            let replicas = index < 2 ? copies : policies[index - 2].erasure?.fragments ?? copies
             var builder = try RingBuilder(partPower: isUniform ? 8 : 3, replicas: Double(replicas), minPartHours: 0)
             for device in 0..<devices {
                 let isUsed = isUniform || devices <= 3 || (index == 1) == (device >= 3)

@@ -5,13 +5,13 @@ package enum BucketFeature: String, CaseIterable, Sendable {
     case erasureCoding, shards, secondSite, singleProxy
     case disconnects, slowClients, crashes, linkFaults, diskFaults, lostListings, skew
     case settings, previousFormats, twoCopies, oneCopy, oneDisk
-    case idleUploads, snapshots, forks, restores, foreignBase
+    case idleUploads, snapshots, forks, restores, foreignBase, conversions
 
     /// The ways to have fewer than three copies. A third of the seeds have one of them.
     static let fewerCopies: Set<BucketFeature> = [.twoCopies, .oneCopy, .oneDisk]
     /// These are drawn from a generator of their own, so that a test can run its seed without them.
     static let variations = fewerCopies.union([.settings, .previousFormats] + needingCurrentFormats)
-    private static let needingCurrentFormats = [idleUploads, .snapshots, .forks, .restores, .foreignBase]
+    private static let needingCurrentFormats = [idleUploads, .snapshots, .forks, .restores, .foreignBase, .conversions]
 
     static func some(in world: World) -> Set<BucketFeature> {
         Set(allCases.filter { !variations.contains($0) && world.chance($0.probability) })
@@ -43,7 +43,7 @@ package enum BucketFeature: String, CaseIterable, Sendable {
         switch self {
         case .erasureCoding, .shards, .secondSite, .singleProxy, .linkFaults, .diskFaults, .skew, .settings: 0.25
         case .events, .inventory, .containerSync, .lostListings, .previousFormats, .idleUploads: 0.15
-        case .forks, .restores, .foreignBase: 0.25
+        case .forks, .restores, .foreignBase, .conversions: 0.25
         default: 0.5
         }
     }
@@ -61,6 +61,7 @@ extension BucketCall {
         case .tag, .untag, .metadata: features.append(.tags)
         case .lifecycle(let rule?): features.append(rule.kind == .transition ? .transitions : .lifecycle)
         case .dialect: features.append(.idleUploads)
+        case .convert: features.append(.conversions)
         case .snapshot: features.append(.snapshots)
         case .restoreSnapshot: features.append(.restores)
         case .fork: features.append(.forks)

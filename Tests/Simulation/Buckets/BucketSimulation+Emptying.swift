@@ -67,8 +67,10 @@ extension BucketSimulation {
     }
 
     private static func leftovers(on log: DeviceLog) throws -> [[UInt8]] {
-        var found = try log.contents(of: Fragment.space(of: 0)).map { _ in Array("a fragment".utf8) }
-        for policy: UInt8 in [0, 1] {
+        var found = try [0, 2].flatMap { try log.contents(of: Fragment.space(of: $0)) }.map { _ in
+            Array("a fragment".utf8)
+        }
+        for policy: UInt8 in [0, 1, 2] {
             for (hash, _) in try log.contents(of: policy) {
                 guard case .live(let stored) = try log.object(ObjectKey(policy: policy, hash: hash), mayBlock: true)
                 else { continue }

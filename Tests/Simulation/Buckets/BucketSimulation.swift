@@ -67,6 +67,7 @@ package final class BucketSimulation: SeededRun {
             if cluster.calls.contains(where: { $0.features.contains(.forks) }) { usedFeatures.insert(.forks) }
             let reads = Result {
                 if let sites { try awaitReplication(to: sites.far) }
+                try awaitConversions()
                 try readCopies()
                 try readAll(BucketCall.modelledBucket)
                 try readHistories()
@@ -83,7 +84,9 @@ package final class BucketSimulation: SeededRun {
             try checkUsage()
             let hasHistories = !clients.cuts.isEmpty || clients.buckets.count > 1
             // A bucket whose base is lost cannot be listed.
-            if sites == nil, world.chance(hasHistories ? 0.7 : 0.3), !hasHistories || cluster.historiesLost == nil {
+            if sites == nil, world.chance(hasHistories ? 0.7 : 0.3) || clients.has(.conversions),
+                !hasHistories || cluster.historiesLost == nil
+            {
                 try deleteEverything()
             }
         } catch { throw error as? Failure ?? Failure(description: "\(error)") }

@@ -55,6 +55,7 @@ final class BucketWorkload {
         case .restores: try restore()
         case .forks: try useForks()
         case .foreignBase: try useForeignBase()
+        case .conversions: try convert()
         case .bucketDeletion: try recreateBucket()
         case .lifecycle: try changeRule()
         case .transitions: try transition()

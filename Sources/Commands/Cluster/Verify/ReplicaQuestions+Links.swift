@@ -3,8 +3,16 @@ import Ring
 import Storage
 import StorageWire
 
+/// A record's bytes are in a storage policy that the cluster map lacks.
+struct UnknownBodyPolicy: Error, CustomStringConvertible {
+    let index: UInt8
+
+    var description: String { "the storage policy of its bytes, number \(index), is not in the cluster map" }
+}
+
 extension ReplicaQuestions {
-    /// The state of the bodies that a copy shares, on each device where they belong. Empty for other objects.
+    /// The state of the links that hold the bytes of a copy, or of an object whose bytes are in another storage policy,
+    /// on each device where they belong. Empty for other objects.
     ///
     /// - Parameters:
     ///   - records: what the object's replicas have.
@@ -17,10 +25,13 @@ extension ReplicaQuestions {
             let address = ObjectAddress(device: device, policy: UInt8(policy), hash: hash)
             return .readObject(ReadObject(address: address, wanted: .body, isOwn: true))
         }
-        let placement = try rings().placements[policy]
-        return try (Self.newest(replies).flatMap(SharedBody.init(of:))?.extents ?? []).flatMap { extent in
+        guard let body = Self.newest(replies).flatMap(SharedBody.init(of:)) else { return [] }
+        let (policy, placements) = (body.policy ?? UInt8(policy), try rings().placements)
+        guard Int(policy) < placements.count else { throw UnknownBodyPolicy(index: policy) }
+        let placement = placements[Int(policy)]
+        return try body.extents.flatMap { extent in
             let ring = extent.layout == nil ? placement.replicas : placement.ring
-            let space = extent.layout == nil ? UInt8(policy) : Fragment.space(of: UInt8(policy))
+            let space = extent.layout == nil ? policy : Fragment.space(of: policy)
             let devices = ring.primaries(of: extent.hash).deviceIDs.compactMap { ring.devices[Int($0)] }
             let states = try ask(devices) { device in
                 let address = ObjectAddress(device: device, policy: space, hash: extent.hash)

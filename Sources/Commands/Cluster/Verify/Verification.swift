@@ -126,7 +126,14 @@ package final class Verification {
             return Outcome(exists: false)
         }
         let fragments = try questions.fragments(of: hash, policy: policy, verifying: true)
-        let links = try questions.links(of: hash, policy: policy, records: replies, verifying: true)
+        let links: [(device: RingDevice, verdict: CopyVerdict)]
+        do {
+            links = try questions.links(of: hash, policy: policy, records: replies, verifying: true)
+        } catch let error as UnknownBodyPolicy {
+            report.add(name, devices, own, problem: error.description)
+            remember(hash, isSound: false)
+            return Outcome(isSound: false)
+        }
         let verdicts = own + links.map(\.verdict) + fragments.map(\.verdict)
         // Pointers can lead back here.
         remember(hash, isSound: true)

@@ -28,9 +28,11 @@ package struct Bucket {
     ///
     /// - Parameter withLock: some endpoints turn on object lock only for a new bucket.
     /// - Parameter dialect: `nil` for the store's usual one.
-    package func create(withLock: Bool = false, dialect: Dialect? = nil) throws {
+    /// - Parameter storagePolicy: `nil` for the store's default. Another kind of store ignores it.
+    package func create(withLock: Bool = false, dialect: Dialect? = nil, storagePolicy: String? = nil) throws {
         let lock = withLock ? [HTTPField("x-amz-bucket-object-lock-enabled", "true")] : []
-        try create(in: client.endpoint.region, headers: lock + (dialect.map { [$0.header] } ?? []))
+        let own = [dialect?.header, storagePolicy.map(Self.header(storagePolicy:))].compactMap(\.self)
+        try create(in: client.endpoint.region, headers: lock + own)
     }
 
     func create(in region: String, headers: [HTTPField], exceptAfter finalStatus: Int? = nil) throws {

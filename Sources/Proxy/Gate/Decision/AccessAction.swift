@@ -176,6 +176,8 @@ extension AccessAction {
     package static let putReplication = administer("PutReplicationConfiguration")
     /// To name a bucket of one's own account as the destination of a replication rule.
     package static let replicateInto = Self("PutObject", .anyone)
+    /// A weaker storage policy endangers snapshots and locked versions too.
+    package static let putStoragePolicy = privileged("PutStoragePolicy")
     package static let getAcceleration = read("GetAccelerateConfiguration")
 }
 

@@ -83,6 +83,8 @@ package struct RequestOperation: Hashable {
         case (.get, "uploads"): "ListMultipartUploads"
         case (.get, "events"): "ListenBucketNotification"
         case (.get, "ringfort-usage"): "GetBucketUsage"
+        case (.get, "ringfort-storage-policy"): "GetBucketStoragePolicy"
+        case (.put, "ringfort-storage-policy"): "PutBucketStoragePolicy"
         case (.get, "snapshots"): "ListBucketSnapshots"
         case (.put, "snapshots"): "CreateBucketSnapshot"
         case (.post, "snapshots"): "LockBucketSnapshot"

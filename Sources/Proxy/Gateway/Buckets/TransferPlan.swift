@@ -22,7 +22,7 @@ struct TransferPlan {
         RuleKind.lifecycle.authorsItem, SnapshotSchedule.item,
         // A fork's inherited symlinks still name them.
         TableHead.ancestorsName,
-    ]
+    ] + TableHead.conversionItems
     /// They grant something to the old owner's people, or name its other buckets.
     private static let dropped: [[UInt8]: String] = [
         S3Item.accessControlList: "the bucket's ACL", S3Item.logging: "access logging",

@@ -84,7 +84,7 @@ struct TransferredObject {
             stored.reply.timestamp == reply.timestamp
         else { return true }
         let size = hasBody ? head.size : 0
-        let upload = ObjectUpload(loop, to: target, length: size)
+        let upload = ObjectUpload(loop, to: target.with(bodyPolicy: head.movedPolicy), length: size)
         if size > 0 { try await stored.copy(into: upload) }
         let body = try await upload.finish()
         // The ETag of an encrypted object is not that of its stored bytes.

@@ -162,7 +162,8 @@ package final class ObjectCopy {
             try await loop.keys.key(for: plan.encryption, in: plan.key.account, by: request)
         })
         try request.checkConnected()
-        guard let sources, case .success(let key) = key,
+        guard let sources, sources.bodies.allSatisfy({ $0.policy == plan.key.bodyPolicy }),
+            case .success(let key) = key,
             sources.suit(plan.encryption, customerKey: source.options.customerKey, managedKey: key)
         else { return nil }
         return sources
@@ -171,7 +172,8 @@ package final class ObjectCopy {
     private func findSources(at place: ObjectTarget) async -> CopySources? {
         let (object, view, range) = (source.head, source.view, byteRange)
         guard place.mayShareBodies, view.size != nil, range.count > loop.limits.inlineBody,
-            wanted.metadata.policy == nil, place.policy == source.type.policy ?? source.stored.storedPolicy
+            wanted.metadata.policy == nil,
+            place.bodyPolicy == source.type.policy ?? source.stored.storedPolicy || view.upload != nil
         else { return nil }
         // That is how an object from before compression was turned on gets compressed.
         let isOntoItself = object.container == place.container && object.clientName == place.object

@@ -30,6 +30,13 @@ extension ObjectHead {
             && (type.manifest == nil || type.manifest?.upload != nil)
     }
 
+    /// The storage policy that a transition has moved the record's own bytes to.
+    var movedPolicy: UInt8? {
+        if let index = item(S3Item.movedPolicy)?.decimal { return UInt8(exactly: index) }
+        let type = storedType
+        return type.manifest == nil && type.body == nil ? type.policy : nil
+    }
+
     /// The S3 API's `Last-Modified` of an object whose head was written at this time.
     package func modified(_ written: Timestamp) -> Timestamp {
         contentType.contains(UInt8(ascii: ";")) ? storedType.modified ?? written : written

@@ -89,6 +89,7 @@ struct BaseRecords {
         guard let original = read.record(at: target, loop) else { throw Records.invalidHead }
         // A body must not take the room that deletions need.
         let place = target.with(reserveAccess: min(target.reserveAccess, .limited))
+            .with(bodyPolicy: original.head.movedPolicy)
         return try await RecordCopy(loop, of: original, to: place)
     }
 

@@ -41,7 +41,7 @@ extension Records {
         guard let original = read.record(at: target, loop) else { return }
         // A deletion that frees nothing must not take the room that the deletion of a snapshot needs.
         let place = target.beside(KeptName.encode(target.object, until: epoch)).admitted(by: nil)
-            .with(reserveAccess: min(target.reserveAccess, .limited))
+            .with(reserveAccess: min(target.reserveAccess, .limited)).with(bodyPolicy: original.sources.first?.policy)
         let copy = try await RecordCopy(loop, of: original, to: place, mayChangeSize: true)
         var head = copy.head
         let reply = original.reply

@@ -45,31 +45,35 @@ final class LinkWrite {
 
     /// `nil` if the object cannot share these bodies.
     init?(_ loop: ReplicaLoop, _ sources: [BodySource], for target: ObjectTarget) {
-        guard target.mayShareBodies, sources.allSatisfy({ $0.policy == target.policy }),
-            SharedBody(sources.map(\.extent)).isValid
+        let policy = target.bodyPolicy
+        let isApart = policy != target.policy
+        guard target.mayShareBodies, sources.allSatisfy({ $0.policy == policy }),
+            SharedBody(sources.map(\.extent), policy: isApart ? policy : nil).isValid
         else { return nil }
         self.loop = loop
         recordDeadline = loop.eventLoop.now + loop.limits.recordWindow
         links = sources.map { source in
-            let (extent, link) = (source.extent, BodyLink(owner: target.hash, origin: source.extent.origin))
+            let extent = source.extent
+            let link = BodyLink(owner: target.hash, ownerPolicy: isApart ? target.policy : nil, origin: extent.origin)
             let hash = link.hash(beside: extent.hash, nonce: loop.timestamps.next())
+            let place = target.link(hash, in: policy)
             guard let layout = extent.layout else {
-                let devices = target.link(hash).primaries
+                let devices = place.primaries
                 return Link(
-                    source: source, space: target.policy, hash: hash, head: link.head(length: extent.size),
+                    source: source, space: policy, hash: hash, head: link.head(length: extent.size),
                     devices: devices, quorum: Quorum(replicas: devices.count).majority)
             }
             return Link(
-                source: source, space: Fragment.space(of: target.policy), hash: hash,
+                source: source, space: Fragment.space(of: policy), hash: hash,
                 head: link.head(length: layout.fragmentLength(ofBody: extent.size)),
-                devices: target.fragments?.primaries(of: hash) ?? [], quorum: layout.scheme.writeQuorum)
+                devices: place.fragments?.primaries(of: hash) ?? [], quorum: layout.scheme.writeQuorum)
         }
         body = SharedBody(
             links.map { link in
                 var extent = link.source.extent
                 extent.hash = link.hash
                 return extent
-            })
+            }, policy: isApart ? policy : nil)
     }
 
     /// Returns whether every link is durable on enough devices.

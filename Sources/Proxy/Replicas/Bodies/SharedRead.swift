@@ -39,9 +39,9 @@ final class SharedRead: BodyStream {
     func open(_ index: Int, completion: @escaping (StorageFailure?) -> Void) {
         close()
         let extent = body.extents[index]
-        let link = target.link(extent.hash)
+        let link = target.link(extent.hash, in: body.policy ?? target.policy)
         if let layout = extent.layout {
-            guard let placement = target.fragments else {
+            guard let placement = link.fragments else {
                 return completion(StorageFailure(.corrupt, "the policy has no fragments"))
             }
             let fragments = FragmentedBody(id: extent.hash.low, layout: layout, size: extent.size)

@@ -152,9 +152,12 @@ package final class ObjectRead: DeadlineQueue.Entry {
         return transfer
     }
 
+    /// The storage policy that has the bytes of what was found.
+    var bodyPolicy: UInt8 { reply.flatMap(SharedBody.init(of:))?.policy ?? shared?.body.policy ?? target.policy }
+
     /// Where the bytes of what was found are stored.
     package func sources(of reply: ObjectReply) -> [BodySource] {
-        if let shared { return shared.body.extents.map { BodySource(policy: target.policy, extent: $0) } }
+        if let shared { return shared.body.extents.map { BodySource(policy: bodyPolicy, extent: $0) } }
         if let fragments { return [BodySource(policy: target.policy, extent: fragments.extent)] }
         let origin = BodyLink.origin(of: reply.head, at: reply.dataTimestamp.rawValue)
         let extent = SharedBody.Extent(hash: target.hash, size: reply.bodyLength, origin: origin, layout: nil)

@@ -9,7 +9,8 @@ package protocol WriteAdmission: AnyObject, Sendable {
     /// Whether what was known of the container at the admission may be out of date by now.
     func needsCheck(on loop: ReplicaLoop) -> Bool
     func checkBeforeWrite(to object: [UInt8], on loop: ReplicaLoop) async throws(OperationError)
-    func checkAfterWrite(to target: ObjectTarget, at time: Timestamp, on loop: ReplicaLoop) async throws(OperationError)
+    func checkAfterWrite(to target: ObjectTarget, at time: Timestamp, size: Int64, on loop: ReplicaLoop)
+        async throws(OperationError)
 }
 
 /// What is known of a container's snapshots and its base. Only the epoch means something to the replicas.
@@ -35,6 +36,10 @@ package struct ObjectTarget: Sendable {
     /// The storage policy of the record, which is mostly that of its container.
     package let policy: UInt8
     let containerPolicy: UInt8
+    /// The storage policy of the container's large bodies, if it was converted.
+    private var containerBodyPolicy: UInt8?
+    /// Takes precedence for this record alone.
+    private(set) var ownBodyPolicy: UInt8?
     package let hash: PathHash
     package let containerHash: PathHash
     /// The devices of the record's replicas.
@@ -87,6 +92,7 @@ package struct ObjectTarget: Sendable {
         self.object = object
         self.policy = policy
         containerPolicy = other.containerPolicy
+        containerBodyPolicy = other.containerBodyPolicy
         containerHash = other.containerHash
         layoutVersion = other.layoutVersion
         self.hash = hash ?? cluster.hasher.hash(account: account, container: container, object: object)
@@ -98,8 +104,21 @@ package struct ObjectTarget: Sendable {
         containerHistory = other.containerHistory
     }
 
-    /// A link to a shared body, in the same storage policy. It has no name and no row.
-    func link(_ hash: PathHash) -> ObjectTarget { ObjectTarget(beside: self, object: [], policy: policy, hash: hash) }
+    /// A link that holds a body. It has no name and no row.
+    func link(_ hash: PathHash, in policy: UInt8) -> ObjectTarget {
+        ObjectTarget(beside: self, object: [], policy: policy, hash: hash)
+    }
+
+    consuming func with(containerBodyPolicy: UInt8?) -> ObjectTarget {
+        self.containerBodyPolicy = containerBodyPolicy
+        return self
+    }
+
+    /// The same record, whose large body goes to this storage policy. With `nil` it stays as it is.
+    consuming func with(bodyPolicy: UInt8?) -> ObjectTarget {
+        if let bodyPolicy { ownBodyPolicy = bodyPolicy }
+        return self
+    }
 
     package consuming func with(reserveAccess: ReserveAccess) -> ObjectTarget {
         self.reserveAccess = reserveAccess
@@ -143,8 +162,10 @@ package struct ObjectTarget: Sendable {
         admission?.needsCheck(on: loop) == true ? admission : nil
     }
 
-    var mayShareBodies: Bool { !isEventual }
-    var compresses: Bool { cluster.policies.contains { $0.index == policy && $0.compresses } }
+    /// The storage policy that a large body is written to. If that is not the record's, the body is a link there.
+    var bodyPolicy: UInt8 { ownBodyPolicy ?? containerBodyPolicy ?? policy }
+    var mayShareBodies: Bool { !isEventual && !cluster.isEventual(bodyPolicy) }
+    var compresses: Bool { cluster.policies.contains { $0.index == bodyPolicy && $0.compresses } }
     /// Where its fragments go, if its storage policy uses erasure coding.
     var fragments: FragmentPlacement? { cluster.fragments.isEmpty ? nil : cluster.fragments[policy] }
 }

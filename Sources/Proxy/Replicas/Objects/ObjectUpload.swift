@@ -71,12 +71,13 @@ package final class ObjectUpload {
         size += Int64(chunk.readableBytes)
         guard size <= maxSize else { return fail(.quota) }
         if stream == nil {
-            let limit = Int64(target.fragments == nil ? loop.limits.inlineBody : loop.limits.largestReplicatedBody)
+            let staysInRecord = target.bodyPolicy == target.policy && target.fragments == nil
+            let limit = Int64(staysInRecord ? loop.limits.inlineBody : loop.limits.largestReplicatedBody)
             guard size > limit || expectedLength > limit else {
                 if inline == nil { inline = chunk } else { inline?.writeImmutableBuffer(chunk) }
                 return
             }
-            openStream()
+            openStream(in: target.bodyPolicy)
         }
         stream?.write(chunk)
     }
@@ -101,7 +102,9 @@ package final class ObjectUpload {
     private func hashRest() {
         let body = inline ?? ByteBuffer()
         // A body that looks like a reference to fragments would be read as one, so it gets fragments of its own.
-        if stream == nil, target.fragments != nil, FragmentedBody.isReference(encrypted(body)) { openStream() }
+        if stream == nil, target.fragments != nil, FragmentedBody.isReference(encrypted(body)) {
+            openStream(in: target.policy)
+        }
         if let stream { return stream.finish() }
         guard failure == nil else { return }
         if let digest {
@@ -140,8 +143,8 @@ package final class ObjectUpload {
 
     private func encrypted(_ body: ByteBuffer) -> ByteBuffer { cipher?.applied(to: body, at: 0) ?? body }
 
-    private func openStream() {
-        fragments = target.fragments.map { FragmentWrite(loop, target: target, placement: $0) }
+    private func openStream(in policy: UInt8) {
+        fragments = FragmentWrite(loop, for: target, in: policy)
         let stream =
             fragments.map { UploadStream(loop, to: $0.destination, expectedLength: expectedLength, cipher: cipher) }
             ?? UploadStream(loop, target: target, expectedLength: expectedLength, cipher: cipher)
@@ -200,7 +203,7 @@ extension ObjectUpload {
         guard hasUncommittedFragments, let fragments, let stream else { return try failure.check() }
         fragments.commit(stream, size: size) { [unowned self, unowned fragments] failure in
             if let failure { return fail(OperationError(failure)) }
-            inline = fragments.body.encoded()
+            inline = fragments.reference
             wake()
         }
         while inline == nil, failure == nil { await withUnsafeContinuation { continuation = $0 } }
@@ -219,6 +222,10 @@ extension ObjectUpload {
         async throws(OperationError) -> Timestamp?
     {
         if hasUncommittedFragments { try await commitFragments() }
+        // Readers know the reference to a link only by being shorter than the size in its head.
+        if fragments?.isLink == true, head.size != size || size <= inline?.readableBytes ?? 0 {
+            fail(OperationError(StorageFailure(.malformed, "the body has another size than was announced")))
+        }
         try failure.check()
         reservation?.machine.isWritten = true
         result = nil
@@ -227,7 +234,7 @@ extension ObjectUpload {
         reservation?.release()
         guard let result else { throw failure ?? .disconnected }
         guard let time = try result.timestamp() else { return nil }
-        try await target.expiredAdmission(on: loop)?.checkAfterWrite(to: target, at: time, on: loop)
+        try await target.expiredAdmission(on: loop)?.checkAfterWrite(to: target, at: time, size: size, on: loop)
         return time
     }
 

@@ -24,7 +24,8 @@ extension S3Buckets {
             guard state.head?.dialect.ignoresACLs != true else { throw S3Error(.bucketAlreadyOwnedByYou) }
             try bucket.checkMatches(state.head)
         } else {
-            try await permit.create(metadata: bucket.metadata, after: state)
+            try await permit.create(
+                policy: bucket.storagePolicy ?? UpdateTable.anyPolicy, metadata: bucket.metadata, after: state)
         }
         var headers = request.headers()
         headers.append("Location", bytes: [UInt8(ascii: "/")] + permit.name)
@@ -75,6 +76,7 @@ private struct NewBucket {
     private let hasLock: Bool
     /// Whether its creator asks for ACLs where they are usually ignored.
     private let enablesACLs: Bool
+    let storagePolicy: UInt8?
     private(set) var metadata: [ObjectHead.Header] = []
 
     init(_ document: XMLElement?, _ permit: BucketPermit) throws(S3Error) {
@@ -82,6 +84,7 @@ private struct NewBucket {
         guard document?.has("CreateBucketConfiguration") ?? true else { throw S3Error(.malformedXML) }
         let region = try Self.region(in: document)
         privateACL = .owned(by: account)
+        storagePolicy = try S3StoragePolicies.named(by: permit.request)?.index
         let standard = permit.standardDialect
         let dialect = try S3Dialects.named(by: permit.request) ?? standard
         enablesACLs = standard.ignoresACLs && !dialect.ignoresACLs
@@ -120,6 +123,9 @@ private struct NewBucket {
         else {
             throw S3Error(.invalidArgument, "A fork starts without ACLs and object lock. Set them afterwards.")
         }
+        guard storagePolicy == nil else {
+            throw S3Error(.invalidArgument, "A fork starts with its parent's storage policy. Change it afterwards.")
+        }
         return metadata.filter { $0.name == S3Item.tags || $0.name == S3Item.region }
     }
 
@@ -128,6 +134,9 @@ private struct NewBucket {
         let present = existing?.dialect.ignoresACLs == true ? nil : existing?.item(S3Item.accessControlList)
         guard present ?? privateACL.stored == (acl ?? privateACL).stored else {
             throw S3Error(.bucketAlreadyExists, "The bucket is there, with other rights.")
+        }
+        guard storagePolicy == nil || storagePolicy == existing?.bodyPolicy else {
+            throw S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, with another storage policy.")
         }
         guard !hasLock || existing?.lock != nil, ownership == nil || ownership == existing?.ownership ?? .objectWriter,
             tags == nil || existing?.item(S3Item.tags) ?? [] == tags?.query

@@ -25,6 +25,7 @@ enum S3Inputs {
                 "policyStatus", "publicAccessBlock", "replication", "requestPayment", "retention", "tagging",
                 "uploadId", "uploads", "versioning", "versions", "website", "ringfort-dialect", "ringfort-replica",
                 "snapshots", "snapshot-diff", "snapshot-restore", "snapshot-schedules", "ringfort-usage",
+                "ringfort-storage-policy",
             ]),
 
         Row(

@@ -54,6 +54,12 @@ enum SwiftContainers {
         var isNew = false
         if isPut {
             let dialect = head == nil ? permit.items(for: permit.standardDialect) : []
+            // A converted container answers to the policy of its bodies, and keeps that of its records.
+            let policy = policy == head?.bodyPolicy ? UpdateTable.anyPolicy : policy
+            if let head, policy == head.policy {
+                let name = request.cluster.policyName(head.bodyPolicy)
+                throw OperationError(.conflict, "Container has storage policy '\(name)'")
+            }
             isNew = try await permit.create(policy: policy, metadata: metadata + dialect, after: state)
         } else {
             try await permit.update(metadata, after: state)
@@ -84,7 +90,7 @@ enum SwiftContainers {
         let changes = head.metadata.lazy.filter { !progress.contains($0.name) }.map(\.timestamp)
         let modified = max(head.put, changes.max() ?? .never)
         headers.append("Last-Modified", bytes: SwiftTimestamp.containerModified(modified.ticks))
-        headers.append("X-Storage-Policy", permit.request.cluster.policyName(head.policy))
+        headers.append("X-Storage-Policy", permit.request.cluster.policyName(head.bodyPolicy))
         headers.append("Accept-Ranges", "bytes")
         for item in permit.request.linkKeys.visibleItems(of: head)
         where permit.isOwner || !OwnerHeaders.contains(item.name) { headers.append(item) }

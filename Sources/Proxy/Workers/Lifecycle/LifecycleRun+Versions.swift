@@ -89,7 +89,7 @@ extension LifecycleRun {
         await forEach(Array(listed.indices), width: Self.wide) { [self] index in
             guard let newest = listed[index].versions.first, let plan = plan(for: listed[index].key),
                 let object = try await loop.records.find(plan.key), let id = object.nullID,
-                object.reply.dataTimestamp > newest.id.timestamp
+                object.written > newest.id.timestamp
             else { return }
             let current = ListedVersion(
                 id: id, size: object.head.size, isDeleteMarker: false, policy: nil, changed: id.timestamp,
@@ -151,6 +151,6 @@ extension LifecycleRun {
         guard let record = try await loop.records.find(key.version(id)) else {
             return max(version.changed, version.order)
         }
-        return max(id.isNull && !record.head.isReplica ? id.timestamp : record.reply.dataTimestamp, version.order)
+        return max(id.isNull && !record.head.isReplica ? id.timestamp : record.written, version.order)
     }
 }

@@ -199,7 +199,7 @@ final class LifecycleRun {
             noteDue(at: now)
             return nil
         }
-        return wanted.index == policy ?? facts.head.policy ? nil : wanted.index
+        return wanted.index == policy ?? facts.bodyPolicy ? nil : wanted.index
     }
 
     /// An object that changes during its move is looked at again the next day.

@@ -180,7 +180,7 @@ package final class BucketCatalog: Sendable {
             }
             var entry = CatalogEntry(head)
             guard !entry.isAccount else { return (entry, false) }
-            entry.policy = cluster.policyName(head.policy)
+            entry.policy = cluster.policyName(head.bodyPolicy)
             entry.objects = state.count
             entry.bytes = state.bytes
             entry.hasS3Name = owner == head.account

@@ -33,6 +33,8 @@ final class BucketCall: CustomStringConvertible {
         case enableLock
         /// Converts the bucket to the dialect `minio`.
         case dialect
+        /// Changes the storage policy to the one of this name.
+        case convert(to: String)
         case lifecycle(Rule?)
         case replication
         case notifications

@@ -1,0 +1,174 @@
+import Daemon
+import NIOCore
+import StorageWire
+
+/// Moves all large bodies of a bucket to its storage policy, from where an earlier run has stopped.
+final class BucketConversion {
+    private(set) var progress: ConversionProgress
+    private let walk: ContainerWalk
+    private let control: WorkerControl
+    private let bucket: TableTarget
+    private var facts: ContainerFacts
+    /// Gives `facts` their lease, without which each write would read the bucket twice.
+    private let leases = ContainerFactsCache()
+    private let movedBodies = MovedBodies()
+    /// A body is stored twice while it moves, so only a part of the bucket does at once.
+    private let maxBytesUnderWay: Int64
+    private var bytesUnderWay: Int64 = 0
+    private var failuresInARow = 0
+    private var saved: (progress: ConversionProgress, at: NIODeadline)
+
+    private static let fullDisks = "the disks are full"
+    private static let pageSize = 1_000
+    private static let width = 8
+    private static let attempts = 3
+    /// The progress advances after so many rows, or fewer if they have so many bytes.
+    private static let (stepRows, stepBytes): (Int, Int64) = (256, 256 << 20)
+    private static let saveInterval = TimeAmount.seconds(2)
+    private static let pause = TimeAmount.milliseconds(5)
+    private static let shareUnderWay: Int64 = 64
+
+    private var loop: ProxyLoop { walk.loop }
+
+    /// - Parameter bytes: of all its records.
+    init(
+        _ walk: ContainerWalk, _ control: WorkerControl, _ bucket: TableTarget, _ head: TableHead,
+        _ progress: ConversionProgress, bytes: Int64
+    ) {
+        self.walk = walk
+        self.control = control
+        self.bucket = bucket
+        self.progress = progress
+        facts = ContainerFacts(of: bucket.hash, head: head)
+        maxBytesUnderWay = bytes / Self.shareUnderWay
+        saved = (progress, walk.eventLoop.now)
+    }
+
+    /// Fails with `notFound` once the bucket is another one, or has another request.
+    func run() async throws(OperationError) {
+        if progress.stage == .liveRecords, progress.marker.isEmpty {
+            // From now on, a write either knows of the policy, or finds out afterwards and renews the request.
+            try await loop.replicas.restore(bucket, facts.head, undoing: facts.head.deleted)
+            await loop.waitForCaches()
+        }
+        if !progress.hasSkipped || progress.problem == Self.fullDisks { progress.problem = "" }
+        do {
+            while progress.stage == .liveRecords || progress.stage == .keptRecords { try await convertPage() }
+        } catch {
+            guard error.failure?.reason == .full else { throw error }
+            progress.problem = Self.fullDisks
+            return try await save()
+        }
+        if progress.hasSkipped {
+            progress.startOver()
+        } else {
+            let shortage = ConversionPlan(loop: loop, head: facts.head, policy: facts.bodyPolicy).shortage
+            progress.problem = shortage ?? ""
+            if shortage == nil { progress.stage = .done }
+        }
+        try await save()
+    }
+
+    private func convertPage() async throws(OperationError) {
+        walk.refreshCluster()
+        let isKept = progress.stage == .keptRecords
+        let query = ListTable(
+            table: bucket.address(0), limit: Self.pageSize, marker: progress.marker,
+            prefix: isKept ? KeptName.prefix : [])
+        let page = try await loop.replicas.page(bucket, query)
+        var rows = page.rows.filter { KeptName.isOne($0.name) == isKept }[...]
+        while !rows.isEmpty {
+            var bytes: Int64 = 0
+            let step = Array(rows.prefix(Self.stepRows)).enumerated().prefix { index, row in
+                defer { bytes += row.storedBytes }
+                return index < 2 * Self.width || bytes < Self.stepBytes
+            }.map(\.element)
+            rows = rows.dropFirst(step.count)
+            try await convert(step)
+        }
+        if let next = page.next {
+            progress.marker = !isKept && KeptName.isOne(next) ? KeptName.end : next
+        } else {
+            progress.stage = isKept ? .moved : .keptRecords
+            progress.marker = []
+        }
+    }
+
+    private func convert(_ rows: [TableRow]) async throws(OperationError) {
+        // A part whose name has a policy is in a storage class of its own.
+        let large = rows.filter {
+            $0.storedBytes > loop.limits.largestReplicatedBody && UploadName.policy(of: $0.name) == nil
+        }
+        try await walk.forEach(large, width: Self.width, pacedBy: control) { [self] row async throws(OperationError) in
+            try await convert(row)
+        }
+        progress.marker = rows.last?.name ?? progress.marker
+        progress.bytes += rows.reduce(0) { $0 + $1.storedBytes }
+        if loop.eventLoop.now - saved.at > Self.saveInterval { try await save() }
+    }
+
+    /// A record that fails is left to the next scan, unless all do.
+    private func convert(_ row: TableRow) async throws(OperationError) {
+        let bytes = row.storedBytes
+        while bytesUnderWay > 0, bytesUnderWay + bytes > maxBytesUnderWay { await loop.sleep(Self.pause) }
+        bytesUnderWay += bytes
+        defer { bytesUnderWay -= bytes }
+        for _ in 0..<Self.attempts {
+            let facts = try await currentFacts()
+            guard let target = facts.target(row.name, in: loop.cluster) else { throw OperationError(.unknownPolicy) }
+            let outcome: BodyMove.Outcome
+            do {
+                outcome = try await BodyMove(loop: loop, target: target.admitted(by: facts), movedBodies: movedBodies)
+                    .run()
+            } catch {
+                try note(error, of: row)
+                break
+            }
+            if outcome == .moved {
+                failuresInARow = 0
+                _ = control.step(bytes)
+            }
+            guard outcome == .postponed else { return }
+            await loop.sleep(ObjectRead.pause)
+        }
+        progress.hasSkipped = true
+    }
+
+    private func note(_ error: OperationError, of row: TableRow) throws(OperationError) {
+        let name = ObjectName(bucket.account, bucket.container, row.unlabeled.name).label
+        guard error.failure?.reason != .corrupt else {
+            progress.problem = "\(name) cannot be read. Check it with `ringfort verify`"
+            return
+        }
+        failuresInARow += 1
+        guard error.failure?.reason != .full, failuresInARow < 2 * Self.width else { throw error }
+        control.note(error: "\(name): \(error.summary)")
+    }
+
+    private func save() async throws(OperationError) {
+        guard progress != saved.progress else { return }
+        _ = try await currentFacts()
+        try await loop.replicas.update(bucket, metadata: [progress.header])
+        saved = (progress, loop.eventLoop.now)
+    }
+
+    private func currentFacts() async throws(OperationError) -> ContainerFacts {
+        let now = loop.eventLoop.now
+        guard !walk.isStopped else { throw OperationError(StorageFailure(.closing, "the node is stopping")) }
+        guard !facts.isLeased(at: now) else { return facts }
+        let state = try await BucketClosure(loop, bucket).awaitEnd()
+        guard state.isLive, let head = state.head, ConversionProgress(of: head)?.digest == progress.digest else {
+            throw OperationError(.notFound, "the bucket has changed during its conversion")
+        }
+        // Another step may have renewed the lease meanwhile, and this would end it.
+        guard !facts.isLeased(at: loop.eventLoop.now) else { return facts }
+        facts = ContainerFacts(of: bucket.hash, head: head)
+        leases.insert(facts, generation: leases.generation, now: now)
+        return facts
+    }
+}
+
+extension TableRow {
+    /// The row of a kept record counts no bytes.
+    fileprivate var storedBytes: Int64 { label.kept?.size ?? bytes }
+}

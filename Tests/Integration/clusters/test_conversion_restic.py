@@ -1,0 +1,87 @@
+"""A restic repository stays whole during a conversion to 4+2 with kills, and afterwards without any two disks."""
+# run.py: level=test-all part=tools
+
+import itertools
+import json
+import random
+import subprocess
+import unittest
+
+from harness import s3
+from harness.barriers import run_workers, sync_replicas
+from harness.ringfort import Store, ringfort
+from harness.waiting import eventually
+
+MIB = 1 << 20
+KILLS = 4
+
+
+class ResticConversionTests(unittest.TestCase):
+    def setUp(self):
+        self.store = Store()
+        self.addCleanup(self.store.remove)
+        self.store.arguments += ["--replicate-every", "1", "--devices", "6"]
+        self.store.start()
+        del self.store.arguments[-2:]
+
+    def command(self, *words, **options):
+        return ringfort(*words, "--data", self.store.data, **options)
+
+    def restic(self, *words, **options):
+        variables = s3.environment(self.store) | {"RESTIC_PASSWORD": "secret"}
+        command = ["restic", "--no-cache", "--repo", f"s3:{variables['AWS_ENDPOINT_URL']}/restic", *words]
+        done = subprocess.run(command, env=variables, capture_output=True, timeout=300, **options)
+        self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+
+    def back_up(self, seed, size):
+        self.restic("backup", "--stdin", "--pack-size", "4", input=random.Random(seed).randbytes(size))
+
+    def conversion(self):
+        return json.loads(self.command("bucket", "show", "restic", "--json").stdout).get("conversion")
+
+    def moved_bytes(self):
+        report = json.loads(self.command("workers", "list", "--json").stdout)
+        return sum(worker["done"] for worker in report["workers"] if worker["name"] == "bucket-conversion")
+
+    def test_restic_checks_its_data(self):
+        self.restic("init")
+        self.back_up(0, 160 * MIB)
+        self.command("policy", "create", "cold", "--erasure", "4+2")
+        change = ("bucket", "set", "restic", "--storage-policy", "cold")
+        self.assertIn("`ringfort policy set Policy-0 --replicas 5`", self.command(*change, check=False).stderr)
+        self.command("policy", "set", "Policy-0", "--replicas", 5, "--yes")
+        self.command("rebalance", "status", "--watch", timeout=300)
+
+        self.command("workers", "pace", "bucket-conversion", MIB)
+        self.command(*change, "--no-wait")
+        for number in range(KILLS):
+            eventually(self.moved_bytes, "it moves bodies", pause=0.05)
+            self.back_up(1 + number, 5 * MIB)
+            self.restic("check", "--read-data")
+            self.assertIsNotNone(self.conversion())
+            self.store.kill()
+            self.store.start()
+        self.command("workers", "pace", "bucket-conversion", 0)
+        self.command(*change, timeout=300)
+        self.assertIsNone(self.conversion())
+        run_workers(self.store, "object-replicator")
+        sync_replicas(self.store)
+        self.command("verify", "AUTH_admin/restic", timeout=300)
+        stored = sum(path.stat().st_size for path in self.store.data.glob("devices/*/blobs/*/*"))
+        self.assertLess(stored, 1.55 * (160 + 5 * KILLS) * MIB)
+
+        for pair in itertools.combinations(sorted(self.store.data.glob("devices/*")), 2):
+            with self.subTest(lost=[path.name for path in pair]):
+                self.store.stop()
+                away = [path.rename(self.store.scratch / path.name) for path in pair]
+                try:
+                    self.store.start()
+                    self.restic("--no-lock", "check", "--read-data")
+                finally:
+                    self.store.stop()
+                    for path, place in zip(away, pair, strict=True):
+                        path.rename(place)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,198 @@
+"""`bucket set --storage-policy` converts a bucket in place, and clients see no change."""
+# run.py: level=ci part=s3
+
+import http.client
+import json
+import os
+
+from harness.barriers import run_workers, sync_replicas
+from harness.ringfort import ringfort
+from harness.s3 import Bucket
+from harness.uploads import Upload
+from harness.waiting import eventually
+from s3_api.test_bucket_snapshot_access import SnapshotTestCase, read
+from s3_api.test_kept_records import CUSTOMER, TAGS, contents
+
+# Its fragments have files of their own.
+SIZE = 1_200_000
+
+
+class ConversionTests(SnapshotTestCase):
+    maxDiff = None
+    uses_admin_account = True
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for name, *options in (
+            ("coded", "--erasure", "2+1"),
+            ("pair", "--replicas", 2),
+            ("four", "--replicas", 4),
+            ("loose", "--consistency", "eventual"),
+        ):
+            cls.command("policy", "create", name, *options)
+
+    @classmethod
+    def command(cls, *words, **options):
+        return ringfort(*words, "--data", cls.store.data, **options)
+
+    def make_container(self):
+        name = self.id().rsplit(".", 1)[1].replace("_", "-")[:40].rstrip("-")
+        self.s3.create_bucket(Bucket=name)
+        return "/" + name
+
+    def shown(self, name=None):
+        return json.loads(self.command("bucket", "show", name or self.name, "--json").stdout)
+
+    def start(self, policy):
+        self.command("bucket", "set", self.name, "--storage-policy", policy, "--no-wait")
+
+    def convert(self, policy):
+        self.start(policy)
+        run_workers(self.store, "bucket-conversion")
+        shown = self.shown()
+        self.assertEqual((shown["storage_policy"], shown.get("conversion")), (policy, None))
+
+    def refusal(self, *words):
+        done = self.command(*words, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr
+
+    def files(self):
+        """The sizes of the bodies and fragments on the devices, by inode."""
+        sync_replicas(self.store)
+        return {(info := path.stat()).st_ino: info.st_size for path in self.store.data.glob("devices/*/blobs/*/*")}
+
+    def copies(self, key):
+        found = json.loads(self.command("object", "where", f"AUTH_admin/{self.name}/{key}", "--json").stdout)
+        return len(found.get("shared", []))
+
+    def test_every_kind_of_record_moves_there_and_back(self):
+        earlier = sum(self.files().values())
+        self.put("null", os.urandom(SIZE))
+        self.bucket.put_object_tagging(Key="null", Tagging=TAGS)
+        self.put("kept", os.urandom(SIZE))
+        self.put("small", b"small")
+        view, fork = self.take(), self.fork(snapshot="one")
+        self.bucket.delete_object(Key="kept")
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.put("customer", os.urandom(SIZE), **CUSTOMER)
+        self.put("secret", os.urandom(SIZE), ServerSideEncryption="AES256", ChecksumAlgorithm="SHA256")
+        for _ in range(2):
+            self.put("versions", os.urandom(SIZE), Metadata={"k": "v"}, Tagging="a=b")
+        self.bucket.copy_object(Key="copy", CopySource=f"{self.name}/versions")
+        finished, unfinished = Upload(self.bucket, "parts"), Upload(self.bucket, "unfinished")
+        finished.send(1, os.urandom(SIZE))
+        finished.complete()
+        unfinished.send(1, part := os.urandom(SIZE))
+        # The copy shares its bytes.
+        bodies = 8 * SIZE
+
+        def state():
+            used = self.client("HEAD", self.container).headers["X-Container-Bytes-Used"]
+            return [contents(bucket) for bucket in (self.bucket, view, fork)], used
+
+        def assert_size(factor):
+            def is_right():
+                return factor <= (sum(self.files().values()) - earlier) / bodies < factor + 0.05
+
+            eventually(is_right, f"the bodies take {factor} times their size")
+
+        before = state()
+        assert_size(3)
+        for policy, factor in (("coded", 1.5), ("pair", 2), ("Policy-0", 3)):
+            self.convert(policy)
+            self.assertEqual(state(), before)
+            assert_size(factor)
+        self.convert("coded")
+        unfinished.complete()
+        self.assertTrue(read(self.bucket, "unfinished") == part)
+        self.command("verify", f"AUTH_admin/{self.name}")
+
+    def test_new_uploads_use_the_policy_at_once(self):
+        body = os.urandom(SIZE)
+        self.put("old", body)
+        self.command("workers", "pause", "bucket-conversion")
+        self.addCleanup(self.command, "workers", "resume", "bucket-conversion")
+        self.start("pair")
+        self.assertEqual(self.shown()["conversion"], {"bytes": 0, "total_bytes": SIZE})
+        self.put("s3", body)
+        self.assertEqual(self.client("PUT", f"{self.container}/swift", body).status, 201)
+        self.bucket.copy_object(Key="copy", CopySource=f"{self.name}/old")
+        self.assertEqual([self.copies(key) for key in ("old", "s3", "swift", "copy")], [0, 2, 2, 2])
+        self.assertEqual(self.client("HEAD", self.container).headers["X-Storage-Policy"], "pair")
+        for policy, status in (("pair", 202), ("Policy-0", 409)):
+            self.assertEqual(self.client("PUT", self.container, headers={"X-Storage-Policy": policy}).status, status)
+        self.assertIn("uses pair", self.refusal("policy", "delete", "pair", "--yes"))
+
+        # Reversed before it has moved anything.
+        self.start("Policy-0")
+        self.command("workers", "resume", "bucket-conversion")
+        self.command("bucket", "set", self.name, "--storage-policy", "Policy-0", "--no-wait")
+        run_workers(self.store, "bucket-conversion")
+        for key in ("s3", "swift", "copy"):
+            self.assertEqual((self.copies(key), read(self.bucket, key) == body), (0, True))
+
+    def test_an_upload_that_outlasts_it_moves_too(self):
+        body = os.urandom(SIZE)
+        slow = http.client.HTTPConnection("127.0.0.1", self.store.port, timeout=60)
+        self.addCleanup(slow.close)
+        headers = {"X-Auth-Token": self.client.token, "Content-Length": SIZE, "Expect": "100-continue"}
+        slow.request("PUT", f"{self.client.account}{self.container}/slow", body[:1000], headers)
+        self.assertIn(b" 100 ", slow.sock.recv(1000))
+        self.convert("pair")
+        slow.send(body[1000:])
+        self.assertEqual(slow.getresponse().status, 201)
+        run_workers(self.store, "bucket-conversion")
+        self.assertEqual((self.copies("slow"), read(self.bucket, "slow") == body), (2, True))
+
+    def test_a_transition_leaves_nothing_and_stays_in_its_class(self):
+        self.put("whole", os.urandom(SIZE))
+        upload = Upload(self.bucket, "parts")
+        upload.send(1, os.urandom(SIZE))
+        upload.complete()
+
+        def used():
+            return self.client("HEAD", self.container).headers["X-Container-Bytes-Used"]
+
+        before, replicas = used(), self.files()
+        rule = {"Status": "Enabled", "Filter": {}, "Transitions": [{"Date": "2020-01-01", "StorageClass": "CODED"}]}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
+        run_workers(self.store, "lifecycle")
+        self.assertEqual({row["StorageClass"] for row in self.bucket.list_objects_v2()["Contents"]}, {"CODED"})
+        fragments = self.files()
+        self.assertEqual(used(), before)
+        self.assertEqual(sum(replicas.values()) - sum(fragments.values()), 3 * SIZE)
+        self.convert("pair")
+        self.assertEqual(self.files(), fragments)
+
+    def test_a_new_bucket_starts_in_its_policy(self):
+        self.command("bucket", "create", "born-coded", "--storage-policy", "coded")
+        self.addCleanup(Bucket(self.s3, "born-coded").delete_bucket)
+        self.assertEqual(self.shown("born-coded")["storage_policy"], "coded")
+        self.assertIn("Policy-0, coded", self.refusal("bucket", "create", "other", "--storage-policy", "none"))
+
+    def test_refusals_and_a_stalled_conversion(self):
+        change = ("bucket", "set", self.name, "--storage-policy")
+        self.assertIn("eventual consistency", self.refusal(*change, "loose"))
+        self.assertIn("`ringfort policy set Policy-0 --replicas 4`", self.refusal(*change, "four", "--raise-later"))
+        user = self.user("writer", self.on_bucket("s3:*"))
+        self.send("PUT", status=403, by=user, subresource="ringfort-storage-policy")
+        self.assertEqual(self.shown()["storage_policy"], "Policy-0")
+
+        earlier = self.files()
+        self.put("damaged", os.urandom(SIZE))
+        damaged = self.files().keys() - earlier.keys()
+        self.put("sound", os.urandom(SIZE))
+        for path in self.store.data.glob("devices/*/blobs/*/*"):
+            if path.stat().st_ino in damaged:
+                with path.open("r+b") as file:
+                    file.write(b"damage")
+        self.start("pair")
+        self.command("workers", "run", "bucket-conversion", "--wait", check=False)
+        self.assertIn("damaged cannot be read", self.refusal(*change, "pair"))
+        self.assertIn("conversion-stalled", self.command("doctor", "--json", check=False).stdout)
+        self.assertEqual(self.copies("sound"), 2)
+        self.put("damaged", b"replaced")
+        run_workers(self.store, "bucket-conversion")
+        self.assertNotIn("conversion", self.shown())
