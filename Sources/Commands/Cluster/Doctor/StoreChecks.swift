@@ -33,6 +33,7 @@ package struct StoreChecks: Sendable {
             try LossHealth($0.calls, nodes: $0.nodes, data: $0.data).findings(searchesListings: $0.freshness == .fresh)
         },
         cluster("snapshots") { try SnapshotHealth.findings($0.workers()) },
+        cluster("conversions") { try ConversionHealth.findings($0.workers()) },
         cluster("denied-rules") { try DeniedRules.findings($0.workers()) },
         cluster("locks") { try UnprotectedLocks.findings($0.workers()) },
         cluster("slash-keys") { try SlashKeys.findings($0.workers()) },

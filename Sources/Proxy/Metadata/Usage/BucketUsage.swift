@@ -29,20 +29,23 @@ package struct BucketUsage: Sendable {
     init(_ tally: ContainerTally, _ uploads: OpenUploads, head: TableHead, cluster: Cluster) {
         hasBase = head.base.map { $0 != .filled } ?? false
         isSettled = tally.isExact
+        let isConverting = ConversionProgress(of: head)?.hasMovedAll == false
         var sums: [RowClass.Kind: Amount] = [:]
         var own = Amount()
         for entry in tally.entries {
             guard let rowClass = RowClass(key: entry.key) else { continue }
-            let disk = cluster.diskBytes(of: entry.bytes, in: rowClass.policy, isSmall: rowClass.isSmall)
+            // During a conversion, this is where the bodies are going to be.
+            let policy = rowClass.policy == head.policy && !rowClass.isSmall ? head.bodyPolicy : rowClass.policy
+            let disk = cluster.diskBytes(of: entry.bytes, in: policy, isSmall: rowClass.isSmall)
             let amount = Amount(bytes: entry.bytes, diskBytes: disk, count: entry.rows)
             sums[rowClass.kind] = sums[rowClass.kind, default: Amount()] + amount
             own = own + Self.metadata(of: entry, in: head.policy, cluster)
             guard Self.holdersOfData.contains(rowClass.kind), entry.bytes > 0 else { continue }
-            bytesByPolicy[rowClass.policy, default: 0] &+= entry.bytes
+            bytesByPolicy[policy, default: 0] &+= entry.bytes
             if rowClass.isSmall { smallBytesByPolicy[rowClass.policy, default: 0] &+= entry.bytes }
         }
         space[.overhead] = own
-        space.isApproximate = !tally.isExact || hasBase || uploads.bytes == nil
+        space.isApproximate = !tally.isExact || hasBase || isConverting || uploads.bytes == nil
         func sum(_ kinds: RowClass.Kind...) -> Amount {
             kinds.compactMap { sums[$0] }.reduce(Amount(), +)
         }
@@ -52,7 +55,11 @@ package struct BucketUsage: Sendable {
             segmented: sum(.segmentedVersion))
         let copies = sum(.segmentCopy)
         space[.oldVersions] = space[.oldVersions] + Amount(bytes: copies.bytes, diskBytes: copies.diskBytes)
-        splitParts(unused: sum(.part) - sum(.multipartObject, .multipartVersion), uploads)
+        var unused = sum(.part) - sum(.multipartObject, .multipartVersion)
+        // The rows of parts do not show that a transition has moved them.
+        let share = Double(unused.bytes) / Double(max(1, sum(.part).bytes))
+        unused.diskBytes = min(unused.diskBytes, Int64(scaling: sum(.part).diskBytes, by: share))
+        splitParts(unused: unused, uploads)
         addKept(sum(.kept), head.snapshots)
     }
 

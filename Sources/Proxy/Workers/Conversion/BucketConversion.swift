@@ -51,6 +51,7 @@ final class BucketConversion {
             try await loop.replicas.restore(bucket, facts.head, undoing: facts.head.deleted)
             await loop.waitForCaches()
         }
+        let hadMovedAll = progress.hasMovedAll
         if !progress.hasSkipped || progress.problem == Self.fullDisks { progress.problem = "" }
         do {
             while progress.stage == .liveRecords || progress.stage == .keptRecords { try await convertPage() }
@@ -65,6 +66,7 @@ final class BucketConversion {
             let shortage = ConversionPlan(loop: loop, head: facts.head, policy: facts.bodyPolicy).shortage
             progress.problem = shortage ?? ""
             if shortage == nil { progress.stage = .done }
+            if !hadMovedAll { try? await UsageArchive(loop).resample(bucket) }
         }
         try await save()
     }
