@@ -143,7 +143,7 @@ final class SiteBucket: SiteItem {
     func describeCopy() async throws -> Copy? {
         guard !isAccount, let head else { return nil }
         return Copy(
-            peer: ReplicaOrigin.id(of: table.hash), policy: loop.cluster.policyName(head.policy),
+            peer: ReplicaOrigin.id(of: table.hash), policy: loop.cluster.policyName(head.bodyPolicy),
             hasS3Name: try await ownerOfName() == table.account, isReady: isReady(head))
     }
 
