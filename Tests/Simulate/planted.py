@@ -373,8 +373,8 @@ BUGS += [
     (
         "buckets, snapshots: a device takes writes of a closed epoch",
         "ObjectServer/Handlers/ObjectServer+Write.swift",
-        "let fence = log.fences.beginWrite(to: stamp.container, in: stamp.epoch) {",
-        "let fence = log.fences.beginWrite(to: stamp.container, in: PLANTED ? .max : stamp.epoch) {",
+        "let fence = log.fences.beginWrite(",
+        "!PLANTED, let fence = log.fences.beginWrite(",
     ),
     (
         "buckets, snapshots: a deletion keeps nothing",
