@@ -392,7 +392,10 @@ class DestructionTests(OwnedBucketTestCase):
         old, new = (bucket.put_object(Key="log")["VersionId"] for _ in range(2))
         rule = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
         bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
-        eventually(lambda: run_workers(cloud, "lifecycle") or len(bucket.list_object_versions()["Versions"]) == 1)
+        eventually(
+            lambda: run_workers(cloud, "lifecycle") or len(bucket.list_object_versions()["Versions"]) == 1,
+            what="the old version expires",
+        )
         self.assertEqual(self.destroyed(user=self.owner, service="store"), [("log", old, "lifecycle rule")])
 
         self.mc("rb", "--force", f"own/{bucket.name}")
