@@ -52,7 +52,7 @@ class UsageTests(unittest.TestCase):
             self.browser.screenshot(pathlib.Path(folder, f"{name}.png"))
         sizes, on_disk = self.browser.run(LINES)
         self.assertEqual((sizes["legend"][1], on_disk["legend"][1]), ("Old versions 7 MiB", "Old versions 21 MiB"))
-        self.assertEqual(sizes["start"], "90 days ago")
+        self.assertEqual(sizes["start"], "90 d ago")
         # The axis ends at 8 MiB.
         old = [round(height * 8 / 150) for height in sizes["heights"][1]]
         self.assertEqual(old, [0] * 30 + [1] * 40 + [3] * 20 + [7])
@@ -63,7 +63,7 @@ class UsageTests(unittest.TestCase):
         self.browser.click("Space")
         self.check_plots("project")
         self.browser.click("photos", "table a")
-        self.browser.see("7 MiB in 3 versions")
+        self.browser.see("7 MiB (3), about 21 MiB on disk")
         self.check_plots("bucket")
         usage = ringfort_json("usage", "photos", "--data", self.cloud.data)
         self.assertEqual((len(usage["history"]), usage["growth_bytes"]), (91, 5 * MIB))
@@ -74,7 +74,7 @@ class UsageTests(unittest.TestCase):
         self.check_plots("store")
         self.browser.command(self.browser.find("table a[href*=account-spaces]") + "/click")
         self.browser.click("photos", "table a")
-        self.browser.see("7 MiB in 3 versions")
+        self.browser.see("7 MiB (3), about 21 MiB on disk")
         self.check_plots("bucket-of-account")
 
 

@@ -35,6 +35,15 @@ class ReleasedStoresTests(unittest.TestCase):
         oldest = locked.list_object_versions()["Versions"][-1]["VersionId"]
         self.assertEqual(response(locked.delete_object, Key="kept", VersionId=oldest), "AccessDenied")
 
+    def assert_counted(self, store):
+        """The devices count the rows that the earlier release has written."""
+        for name in ("objects", "locked"):
+            usage = store.command("usage", f"admin/{name}")
+            versions = store.bucket(name).list_object_versions()["Versions"]
+            for term, is_latest in ("current", True), ("old_versions", False):
+                sizes = [row["Size"] for row in versions if row["IsLatest"] == is_latest]
+                self.assertEqual((usage[term]["count"], usage[term]["bytes"]), (len(sizes), sum(sizes)), (name, term))
+
     def assert_users(self, node):
         self.assertEqual(node.users(), {name: 200 if key else 401 for name, key in released.USERS.items()})
 
@@ -76,7 +85,9 @@ class ReleasedStoresTests(unittest.TestCase):
         store = released.RecordedVolume(self.addCleanup).restore().start()
         verify(store)
         self.assert_shown(load_responses("minio", FIFTH), describe_buckets(store.s3))
+        self.assertIn("upgrade finish", store.run("usage", check=False).stderr)
         store.finish_upgrade()
+        self.assert_counted(store)
         self.assert_shown(load_responses("minio", FIFTH), describe_buckets(store.s3))
         self.assertEqual(store.client("admin:app", "apps-password")("GET", "/objects/secret").body, b"secret")
         self.assert_usable(store)

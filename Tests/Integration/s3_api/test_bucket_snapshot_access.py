@@ -50,7 +50,8 @@ class SnapshotTestCase(PolicyTestCase):
     def send(self, method, query="", status=200, by=None, bucket=None, subresource="snapshots"):
         """A request for `?snapshots`. Returns its JSON, or the text of its error."""
         client, fields = by or self.s3, "&".join(filter(None, [subresource, query]))
-        request = botocore.awsrequest.AWSRequest(method, f"{client.meta.endpoint_url}/{bucket or self.name}?{fields}")
+        path = self.name if bucket is None else bucket
+        request = botocore.awsrequest.AWSRequest(method, f"{client.meta.endpoint_url}/{path}?{fields}")
         botocore.auth.S3SigV4Auth(client._get_credentials(), "s3", "us-east-1").add_auth(request)
         response = requests.request(method, request.url, headers=dict(request.headers), timeout=60)
         self.assertEqual(response.status_code, status, response.text)

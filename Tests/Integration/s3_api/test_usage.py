@@ -169,7 +169,7 @@ class UsageTests(SnapshotTestCase):
 
     def test_a_user_sees_only_the_buckets_that_they_may_list(self):
         for name in ("usage-open", "usage-closed"):
-            self.command("bucket", "create", name)
+            self.s3.create_bucket(Bucket=name)
         user = self.user(
             "usage-reader",
             {"Effect": "Allow", "Action": "s3:ListAllMyBuckets", "Resource": "*"},
@@ -178,7 +178,7 @@ class UsageTests(SnapshotTestCase):
         sync_replicas(self.store)
         self.send("GET", by=user, bucket="usage-open", subresource="ringfort-usage")
         self.send("GET", status=403, by=user, bucket="usage-closed", subresource="ringfort-usage")
-        account = self.send("GET", by=user, bucket="?", subresource="ringfort-usage")
+        account = self.send("GET", by=user, bucket="", subresource="ringfort-usage")
         self.assertEqual(
             ([bucket["name"] for bucket in account["buckets"]], "history" in account), (["usage-open"], False)
         )

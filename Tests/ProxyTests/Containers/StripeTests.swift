@@ -141,7 +141,7 @@ extension TestCluster {
     }
 
     /// Writes rows through the container's own table, unless another is given.
-    fileprivate func deliver(_ names: [String], to table: PathHash? = nil, sender: UInt16? = nil, proxy: Int = 0)
+    func deliver(_ names: [String], to table: PathHash? = nil, sender: UInt16? = nil, proxy: Int = 0)
         async throws
     {
         let value = ObjectRowValue(etag: [1], contentType: [2]).encoded()

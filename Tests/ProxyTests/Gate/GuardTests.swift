@@ -109,6 +109,7 @@ import Throttling
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
         "SiteWorker": .unneeded(because: "An operator links the sites, and the policies travel with the objects."),
         "SiteExchange": .unneeded(because: "It exchanges users and settings, and no object."),
+        "UsageWorker": .unneeded(because: "It adds up sizes, and touches no object of a user."),
         "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),
         "FencedRecords": .unneeded(because: "It finishes writes and expiries that the gate has admitted."),

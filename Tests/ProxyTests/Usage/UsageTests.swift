@@ -52,11 +52,11 @@ struct UsageTests {
     @Test func stripesAreAddedUpAndAReplicaMayFail() async throws {
         let cluster = try await makeCluster("c")
         try await cluster.install(ShardLayout().splitting(0, at: [], into: [[10, 11, 12]]).copied)
-        for size in 1...20 { #expect(await cluster.put("o\(size)", [UInt8](repeating: 0, count: size)).isStored) }
+        try await cluster.deliver((1...20).map { "o\($0)" })
         _ = await cluster.commits {}
         cluster.nodes[0].fault = .refuses(.unreachable)
         let space = try await measure(cluster)
-        #expect(space[.current] == SpaceUsage.Amount(bytes: 210, diskBytes: 630, count: 20))
+        #expect(space[.current] == SpaceUsage.Amount(bytes: 20, diskBytes: 60, count: 20))
         #expect(!space.isApproximate)
         try await cluster.stop()
     }
@@ -79,10 +79,13 @@ struct UsageTests {
         let account = String(decoding: cluster.container().account, as: UTF8.self)
         let names = ["a/\(account)", "b/\(account)/c", "b/\(account)/idle", "store"]
         #expect(try await histories(cluster).map(\.name) == names)
-        #expect(await cluster.commits { try? await sample(cluster) } == 0)
+        let traffic = await cluster.countTableReads()
+        try await sample(cluster)
+        let reads = traffic.take()
+        let accountTable = TableTarget(cluster: cluster.cluster, account: cluster.container().account)
+        #expect([accountTable, cluster.container()].map { reads.reads(of: $0.hash) } == [0, 0])
 
         #expect(await cluster.put("p", "67".bytes).isStored)
-        let traffic = await cluster.countTableReads()
         try await sample(cluster, of: "c")
         #expect(traffic.take().reads(of: cluster.container("idle").hash) == 0)
         let last = try await cluster.run { try await UsageArchive($0).samples(prefix: "store")[[]]?.space }
