@@ -15,6 +15,8 @@ package struct ConversionProgress: Equatable, Sendable {
     package internal(set) var bytes: Int64 = 0
     /// Whether some of those could not be moved, so that another scan has to follow.
     var hasSkipped = false
+    /// When the first scan ended that had skipped some, in seconds since 1970; 0 if none has.
+    var firstRepeat: Int64 = 0
     /// Why it needs an operator; empty if it does not.
     package internal(set) var problem = ""
     /// Of the bucket and the request, so that a new request starts over.
@@ -35,7 +37,7 @@ package struct ConversionProgress: Equatable, Sendable {
         guard (try? reader.integer(UInt8.self)) == Self.version, (try? reader.integer(UInt64.self)) == sum.value,
             let stage = (try? reader.integer(UInt8.self)).flatMap(Stage.init(rawValue:)),
             let bytes = try? reader.integer(Int64.self),
-            let hasSkipped = try? reader.flag(), let marker = try? reader.shortBytes(),
+            let hasSkipped = try? reader.flag(), let firstRepeat = try? reader.integer(Int64.self), let marker = try? reader.shortBytes(),
             let problem = try? reader.shortBytes()
         else { return }
         guard stage != .done else { return nil }
@@ -43,6 +45,7 @@ package struct ConversionProgress: Equatable, Sendable {
         self.marker = marker
         self.bytes = bytes
         self.hasSkipped = hasSkipped
+        self.firstRepeat = firstRepeat
         self.problem = String(decoding: problem, as: UTF8.self)
     }
 
@@ -58,7 +61,7 @@ package struct ConversionProgress: Equatable, Sendable {
 
     var header: ObjectHead.Header {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.version, digest, stage.rawValue, bytes, UInt8(hasSkipped ? 1 : 0))
+        buffer.writeMultipleIntegers(Self.version, digest, stage.rawValue, bytes, UInt8(hasSkipped ? 1 : 0), firstRepeat)
         buffer.writeShortBytes(marker)
         buffer.writeShortBytes(Array(problem.utf8))
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))

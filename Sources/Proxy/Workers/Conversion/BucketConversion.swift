@@ -16,12 +16,16 @@ final class BucketConversion {
     private let maxBytesUnderWay: Int64
     private var bytesUnderWay: Int64 = 0
     private var failuresInARow = 0
+    /// The last record that this run has left to the next scan.
+    private var skipped = "an object"
     private var saved: (progress: ConversionProgress, at: NIODeadline)
 
     private static let fullDisks = "the disks are full"
     private static let pageSize = 1_000
     private static let width = 8
     private static let attempts = 3
+    /// A record that has been skipped for so long is reported.
+    private static let stallSeconds: Int64 = 600
     /// The progress advances after so many rows, or fewer if they have so many bytes.
     private static let (stepRows, stepBytes): (Int, Int64) = (256, 256 << 20)
     private static let saveInterval = TimeAmount.seconds(2)
@@ -61,6 +65,11 @@ final class BucketConversion {
             return try await save()
         }
         if progress.hasSkipped {
+            let now = loop.timestamps.trustedSeconds
+            if progress.firstRepeat == 0 { progress.firstRepeat = now }
+            if progress.problem.isEmpty, now - progress.firstRepeat > Self.stallSeconds {
+                progress.problem = "\(skipped) could not be moved. Check it with `ringfort verify`"
+            }
             progress.startOver()
         } else {
             let shortage = ConversionPlan(loop: loop, head: facts.head, policy: facts.bodyPolicy).shortage
@@ -134,10 +143,11 @@ final class BucketConversion {
             await loop.sleep(ObjectRead.pause)
         }
         progress.hasSkipped = true
+        skipped = label(of: row)
     }
 
     private func note(_ error: OperationError, of row: TableRow) throws(OperationError) {
-        let name = ObjectName(bucket.account, bucket.container, row.unlabeled.name).label
+        let name = label(of: row)
         guard error.failure?.reason != .corrupt else {
             progress.problem = "\(name) cannot be read. Check it with `ringfort verify`"
             return
@@ -145,6 +155,10 @@ final class BucketConversion {
         failuresInARow += 1
         guard error.failure?.reason != .full, failuresInARow < 2 * Self.width else { throw error }
         control.note(error: "\(name): \(error.summary)")
+    }
+
+    private func label(of row: TableRow) -> String {
+        ObjectName(bucket.account, bucket.container, row.name).label
     }
 
     private func save() async throws(OperationError) {
