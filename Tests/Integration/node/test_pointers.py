@@ -106,7 +106,9 @@ class PointerTests(unittest.TestCase):
             self.assertEqual(status, 1, name)
             self.assertGreater(report["sums"]["damaged"], 0, name)
         affected = {name for name in self.problems("admin") if "\0" not in name}
-        self.assertEqual(affected, {*names, "targets/inner"} - {"plain/copy", "versioned/older", "versioned/deleted"})
+        # The links of a copy and of a moved object count as their own copies.
+        others = {"plain/copy", "plain/moved", "versioned/older", "versioned/deleted"}
+        self.assertEqual(affected, {*names, "targets/inner"} - others)
         self.assertIn(
             "plain/multipart: its part 1 is not ok", self.command("verify", "admin/plain", check=False).stdout
         )

@@ -37,7 +37,8 @@ package struct ConversionProgress: Equatable, Sendable {
         guard (try? reader.integer(UInt8.self)) == Self.version, (try? reader.integer(UInt64.self)) == sum.value,
             let stage = (try? reader.integer(UInt8.self)).flatMap(Stage.init(rawValue:)),
             let bytes = try? reader.integer(Int64.self),
-            let hasSkipped = try? reader.flag(), let firstRepeat = try? reader.integer(Int64.self), let marker = try? reader.shortBytes(),
+            let hasSkipped = try? reader.flag(), let firstRepeat = try? reader.integer(Int64.self),
+            let marker = try? reader.shortBytes(),
             let problem = try? reader.shortBytes()
         else { return }
         guard stage != .done else { return nil }
@@ -61,7 +62,8 @@ package struct ConversionProgress: Equatable, Sendable {
 
     var header: ObjectHead.Header {
         var buffer = ByteBuffer()
-        buffer.writeMultipleIntegers(Self.version, digest, stage.rawValue, bytes, UInt8(hasSkipped ? 1 : 0), firstRepeat)
+        buffer.writeMultipleIntegers(
+            Self.version, digest, stage.rawValue, bytes, UInt8(hasSkipped ? 1 : 0), firstRepeat)
         buffer.writeShortBytes(marker)
         buffer.writeShortBytes(Array(problem.utf8))
         return ObjectHead.Header(name: Self.item, value: Array(buffer.readableBytesView))
