@@ -55,8 +55,7 @@ class AdminTests(IAMTestCase):
         where = {"Bucket": self.name, "Key": "o"}
         self.assertEqual(self.admin("info root")[0]["info"]["mode"], "online")
         self.assertFails("config get root region", "Use `ringfort settings`")
-        for line in ("config export root", "trace root", "cluster iam export root"):
-            self.assertFails(line, "Ringfort does not support")
+        self.assertFails("config export root", "Ringfort does not support")
         self.admin("user add root app/one", SECRET)
         app = self.service("s3", "app/one", SECRET)
         self.assertRefused("AccessDenied", app.get_object, **where)

@@ -12,6 +12,7 @@ import time
 import unittest
 
 from botocore.exceptions import ClientError
+from harness.barriers import run_workers
 from harness.nodes import Node
 from harness.operating import (
     Server,
@@ -140,26 +141,25 @@ class DoctorTests(unittest.TestCase):
     def test_a_full_disk(self):
         disk = self.scratch / "small"
         disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
         store = Server(self.addCleanup, self.scratch, "--replicas", 1, "--device", disk, small_rings=False)
-        # The mount exists only for the server.
-        store.prefix = ["unshare", "-m", "sh", "-ec", f'mount -t tmpfs -o size=200m none {disk}; exec "$@"', "-"]
         store.start()
         self.assertEqual(ringfort_json("status", "--data", store.data)["capacity"]["usable_total_bytes"], 180 << 20)
-        # Two days ago, it had 30 MiB more than it is about to have.
+        # Two days ago, it had 40 MiB more than it is about to have.
         saved = store.data / "space.json"
-        eventually(saved.exists, "the first sample")
+        eventually(lambda: run_workers(store, "space-history") or saved.exists(), "the first sample")
         store.stop()
         history = json.loads(saved.read_text())
         history["samples"] = [{"time": int(time.time()) - 2 * 86400, "free": {"0": 70 << 20}}]
         saved.write_text(json.dumps(history))
         store.start()
-        inside = f"/proc/{store.process.pid}/root{disk}"
-        with open(f"{inside}/most", "wb") as filler:
-            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (30 << 20))
+        with open(disk / "most", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (30 << 20))
         eventually(lambda: "device-nearly-full" in self.problems(store), "the warning")
         self.assertRegex(self.problems(store)["device-nearly-full"]["message"], r"last 2 d, .* full on 20\d\d-")
-        with open(f"{inside}/filler", "wb") as filler:
-            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (4 << 20))
+        with open(disk / "filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (4 << 20))
         eventually(lambda: "device-full" in self.problems(store), "the disk is reported")
         self.assertEqual(self.check(store), 1)
 

@@ -6,9 +6,9 @@ import Testing
 struct RefusalCauseTests {
     @Test(arguments: StorageFailure.Reason.allCases.filter { $0 != .malformed })
     func aClientGetsTheCauseAndNoInternals(_ reason: StorageFailure.Reason) throws {
-        let error = OperationError(StorageFailure(reason, "the detail")).forClient
+        let error = OperationError(StorageFailure(reason, "node-7")).forClient
         let text = String(decoding: try #require(error.text), as: UTF8.self)
-        #expect(text.contains("the detail") == [.busy, .refused].contains(reason))
+        #expect(text.contains("node-7") == [.busy, .refused].contains(reason))
         #expect(error.kind == (reason == .full ? .full : .unavailable) && error.cause == nil)
     }
 
