@@ -72,6 +72,7 @@ struct CapacityTests {
         let finding = try #require(try capacity(free: [16, 22], perDay: [1, 2]).findings.first)
         #expect(finding.isProblem && finding.message.hasPrefix("Device n/d0 is nearly full (85 % used)."))
         #expect(finding.message.hasSuffix("full on 2027-01-11."))
+        #expect(try capacity(free: [1, 50]).findings.first?.message.hasSuffix("A disk is full.") == true)
         var map = try Self.map()
         map.settings["space.warning-percent"] = "90"
         #expect(try capacity(free: [16, 22], map: map).findings.isEmpty)

@@ -24,6 +24,8 @@ package struct Capacity {
         let growth: SpaceHistory.Growth?
         /// Bytes stored here for each byte that clients store.
         var share = 0.0
+        /// A device says so only after its next write, which may be long after another program has filled the disk.
+        var isReportedFull = false
 
         /// `nil` unless it is filling.
         var secondsLeft: Double? {
@@ -98,6 +100,7 @@ package struct Capacity {
                 }
                 disks[place].names.append("\(view.node.name)/\(device.name)")
                 disks[place].share += shares.indices.contains(device.id) ? shares[device.id] : 0
+                if status.state == "full" { disks[place].isReportedFull = true }
                 rooms[device.id] = room
             }
         }
@@ -148,7 +151,7 @@ package struct Capacity {
 
     /// One finding for all disks above `space.warning-percent`. A device that is full has a finding of its own.
     package var findings: [Finding] {
-        let short = disks.filter { $0.room.free > 0 && $0.room.usedShare * 100 >= warningPercent }
+        let short = disks.filter { !$0.isReportedFull && $0.room.usedShare * 100 >= warningPercent }
             .sorted { $0.room.usedShare > $1.room.usedShare }
         guard let fullest = short.first else { return [] }
         let names = short.flatMap(\.names)
