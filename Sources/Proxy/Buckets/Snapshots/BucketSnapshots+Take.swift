@@ -21,7 +21,7 @@ extension BucketSnapshots {
         if case .schedule(let id) = origin, !(1...SnapshotCatalog.maxScheduleLength ~= id.utf8.count) {
             throw OperationError(.invalid, "A schedule's id has 1 to \(SnapshotCatalog.maxScheduleLength) bytes.")
         }
-        if let lockedUntil { try checkLock(lockedUntil) }
+        if let lockedUntil { try Snapshot.checkLock(lockedUntil, now: loop.timestamps.trustedSeconds) }
         return try await cut(origin) { snapshot, catalog throws(OperationError) in
             snapshot.lockedUntil = lockedUntil
             snapshot.name = name ?? SnapshotName.text(ofSecond: snapshot.time.seconds)

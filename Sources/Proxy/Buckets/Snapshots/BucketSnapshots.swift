@@ -13,8 +13,6 @@ package struct BucketSnapshots {
     /// Whether whoever takes a snapshot may also delete them.
     var mayDelete = true
 
-    /// Object lock has the same limit.
-    private static let maxLockSeconds: Int64 = 36_500 * 86_400
     package static let missing = OperationError(.notFound, "The bucket has no such snapshot.")
 
     package init(_ loop: ProxyLoop, _ table: TableTarget) {
@@ -24,11 +22,11 @@ package struct BucketSnapshots {
 
     /// Locks a snapshot until a time, in seconds since 1970. A lock can only be extended.
     package func lock(_ name: String, until: Int64) async throws(OperationError) -> Snapshot {
-        try checkLock(until)
+        try Snapshot.checkLock(until, now: loop.timestamps.trustedSeconds)
         let catalog = try await amend { catalog, _ in
             guard let index = catalog.index(of: name) else { throw Self.missing }
             let snapshot = catalog.snapshots[index]
-            guard until >= snapshot.lockedUntil ?? 0 else { throw Self.refusal(ofLocked: snapshot) }
+            guard until >= snapshot.lockedUntil ?? 0 else { throw snapshot.lockRefusal }
             // Later restores would push it out otherwise.
             if snapshot.origin == .restore {
                 try catalog.requireRoom(for: .user)
@@ -50,7 +48,7 @@ package struct BucketSnapshots {
                 return
             }
             let snapshot = catalog.snapshots[index]
-            guard !snapshot.isLocked(at: loop.timestamps.trustedSeconds) else { throw Self.refusal(ofLocked: snapshot) }
+            guard !snapshot.isLocked(at: loop.timestamps.trustedSeconds) else { throw snapshot.lockRefusal }
             number = snapshot.number
             catalog.snapshots[index].isReleased = true
         }
@@ -117,16 +115,22 @@ package struct BucketSnapshots {
         }
         return catalog
     }
+}
 
-    func checkLock(_ until: Int64) throws(OperationError) {
-        let now = loop.timestamps.trustedSeconds
+// MARK: - Locks
+
+extension Snapshot {
+    /// Object lock has the same limit.
+    private static let maxLockSeconds: Int64 = 36_500 * 86_400
+
+    static func checkLock(_ until: Int64, now: Int64) throws(OperationError) {
         guard now < until, until <= now + Self.maxLockSeconds else {
             throw OperationError(.invalid, "A lock ends in the future, and within 100 years.")
         }
     }
 
-    private static func refusal(ofLocked snapshot: Snapshot) -> OperationError {
-        let until = String(decoding: SwiftTimestamp.s3(seconds: snapshot.lockedUntil ?? 0), as: UTF8.self)
+    fileprivate var lockRefusal: OperationError {
+        let until = String(decoding: SwiftTimestamp.s3(seconds: lockedUntil ?? 0), as: UTF8.self)
         return OperationError(.forbidden, "The snapshot is locked until \(until).")
     }
 }
