@@ -134,6 +134,7 @@ class HowToTests(unittest.TestCase):
         printed = self.follow("audit-log.md")
         self.assertRegex(printed, r"PutObject +success +contracts/lease.txt")
         self.assertIn("Nothing was removed or altered.", printed)
+        self.assertIn("by owner of the account", self.follow("access-report.md"))
 
     def test_credentials(self):
         self.start_and_sign_in()
