@@ -6,6 +6,16 @@ extension ProxyLoop {
         guard let audit, audit.isEnabled else { return }
         _ = await waitForOtherThread { then in audit.add(record, mayBlock: false) { then(true) } } as Bool
     }
+
+    /// Records the snapshots that a schedule has deleted.
+    func audit(pruned snapshots: Set<String>, of bucket: TableTarget, schedule: String) async {
+        for name in snapshots.sorted() {
+            var record = AuditRecord(byStore: "DeleteSnapshot")
+            record.name(bucket.container, in: bucket.account)
+            record.targets = [AuditTarget(type: "snapshot", id: name), AuditTarget(type: "schedule", id: schedule)]
+            await write(record)
+        }
+    }
 }
 
 extension AuditRecord {

@@ -1,4 +1,3 @@
-import Access
 import Daemon
 import StorageWire
 import Timetables
@@ -72,12 +71,7 @@ extension BucketSnapshots {
             if let index = all.firstIndex(where: { $0.id == id }) { change(&all[index], &catalog) }
             pruned = pruned.union(before).subtracting(catalog.visible.map(\.name))
         }
-        for name in pruned.sorted() {
-            var record = AuditRecord(byStore: "DeleteSnapshot")
-            record.name(table.container, in: table.account)
-            record.targets = [AuditTarget(type: "snapshot", id: name), AuditTarget(type: "schedule", id: id)]
-            await loop.write(record)
-        }
+        await loop.audit(pruned: pruned, of: table, schedule: id)
     }
 
     private func amendSchedules(_ change: (inout [SnapshotSchedule], inout SnapshotCatalog, TableHead) throws -> Void)
