@@ -15,6 +15,7 @@ import botocore.exceptions
 import requests
 
 from harness.barriers import run_workers, sync_replicas
+from harness.operating import run
 from harness.ringfort import Client, ringfort
 from harness.s3 import Bucket, S3TestCase, connect, environment
 from clusters.test_reaper import until
@@ -153,6 +154,16 @@ class StorageClassTests(S3TestCase):
             upload = Upload(old, f"{key}-parts", **options)
             upload.send(1, bodies[f"{key}-parts"])
             upload.complete()
+        old.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        kept = bodies | {"version": b"first"}
+        version = old.put_object(Key="version", Body=b"first")["VersionId"]
+        keys = {"AWS_ACCESS_KEY_ID": "giver:ann", "AWS_SECRET_ACCESS_KEY": "k", "AWS_ENDPOINT_URL": giver.meta.endpoint_url}
+        self.assertEqual(run("bucket", "snapshot", "create", "given", "early", **keys).returncode, 0)
+        old.delete_object(Key="version", VersionId=version)
+        for key in ("coded", "secret-parts"):
+            old.put_object_tagging(Key=key, Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        old.delete_object(Key="frozen-parts", VersionId="null")
+        del bodies["frozen-parts"]
         unfinished = Upload(old, "unfinished")
         unfinished.send(1, b"part")
 
@@ -191,6 +202,11 @@ class StorageClassTests(S3TestCase):
         for key, body in bodies.items():
             self.assertEqual(new.get_object(Key=key)["Body"].read(), body, key)
         self.assertEqual(new.head_object(Key="coded-parts")["StorageClass"], "CODED")
+        early = Bucket(self.connect_other(), "given--at-early")
+        self.assertEqual([row["Key"] for row in early.list_objects_v2()["Contents"]], sorted(kept))
+        for key, body in kept.items():
+            self.assertEqual(early.get_object(Key=key)["Body"].read(), body, key)
+        self.assertEqual(early.get_object_tagging(Key="coded")["TagSet"], [])
 
     def test_versions(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
