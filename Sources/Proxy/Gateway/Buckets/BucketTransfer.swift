@@ -151,7 +151,7 @@ package final class BucketTransfer {
             guard let old = try await head(of: source), TransferMark(of: old) == .leaving(target.account) else {
                 return refuse("The transfer was cancelled.")
             }
-            try await BucketSnapshots(loop, target).adoptSnapshots(of: old)
+            try await TransferredSnapshots(loop: loop, table: target).adopt(from: old)
             let (plan, copied) = try await pass(over: old, keepsTimes: keepsTimes)
             guard report.obstacles.isEmpty else { return }
             guard copied == 0 else { continue }
@@ -257,7 +257,7 @@ package final class BucketTransfer {
         try await moveName()
         if mark == .arriving(source.account) { try await set([TransferMark.removal], of: target) }
         try await EventQueue.moveOut(of: source, loop)
-        if try await !BucketSnapshots(loop, source).retireForForks() { try await delete(source, old) }
+        if try await !TransferredSnapshots(loop: loop, table: source).retireForForks() { try await delete(source, old) }
         await loop.sleep(cacheTime)
         report.isFrozen = false
     }

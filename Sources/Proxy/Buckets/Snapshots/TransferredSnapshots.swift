@@ -2,13 +2,18 @@ import Daemon
 import StorageWire
 
 /// A bucket's snapshots go with it to another account. Its forks stay.
-extension BucketSnapshots {
+struct TransferredSnapshots {
+    let loop: ProxyLoop
+    let table: TableTarget
+
+    private var snapshots: BucketSnapshots { BucketSnapshots(loop, table) }
+
     /// Gives a transfer's copy the snapshots of the original. It comes before the records, which keep their labels.
-    func adoptSnapshots(of original: TableHead) async throws(OperationError) {
+    func adopt(from original: TableHead) async throws(OperationError) {
         let wanted = original.snapshots.withoutForks
         guard wanted.epoch > 0 else { return }
-        let epoch = try await fence(table, at: wanted.epoch)
-        try await amend { catalog, head in
+        let epoch = try await snapshots.fence(table, at: wanted.epoch)
+        try await snapshots.amend { catalog, head in
             guard TransferMark(of: head) == .arriving(original.account) else { throw OperationError.contended }
             var deleted = catalog.snapshots.filter { wanted.snapshot(number: $0.number) == nil }
             for index in deleted.indices { deleted[index].isReleased = true }
@@ -21,7 +26,7 @@ extension BucketSnapshots {
     func retireForForks() async throws(OperationError) -> Bool {
         func hasForks(_ catalog: SnapshotCatalog) -> Bool { catalog.snapshots.contains { !$0.forks.isEmpty } }
         guard let head = try await loop.replicas.read(table).head, hasForks(head.snapshots) else { return false }
-        let catalog = try await amendWithItems { catalog, _ in
+        let catalog = try await snapshots.amendWithItems { catalog, _ in
             guard hasForks(catalog) else { return [] }
             guard !catalog.snapshots.contains(where: { $0.isLocked(at: loop.timestamps.trustedSeconds) }) else {
                 throw StorageFailure(.refused, "a snapshot is locked")
