@@ -275,6 +275,9 @@ class AdministrationTests(UserTestCase):
             [(record["action"], record["changes"]) for record in records],
             [("store:set_limit", "requests_per_second=500"), ("store:set_quota", "size=1048576")],
         )
+        usage = ("usage", bucket[1], "--json")
+        self.assertEqual(self.succeed(*usage), self.succeed(*usage, *node))
+        self.assertIn("the role admin", self.refuse("usage", "--login", "default"))
         self.assertEqual(self.succeed("status", "--json").keys(), self.succeed("status", "--json", *node).keys())
         doctor = self.execute("ringfort", "doctor", "--json")
         self.assertEqual(doctor.returncode, 0 if json.loads(doctor.stdout)["healthy"] else 1)
