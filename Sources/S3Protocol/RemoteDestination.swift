@@ -12,12 +12,6 @@ package struct RemoteDestination: Hashable, Comparable, Sendable, CustomStringCo
     /// The remote of a site link. No rule and no operator can use this name.
     package static let linkedSite = "linked.site"
 
-    /// The bucket of the same name at the linked site. A container of the Swift API can have any name.
-    package init(linkedBucket name: [UInt8]) {
-        self.init(
-            remote: Self.linkedSite, bucket: Self.isBucketName(name) ? String(decoding: name, as: UTF8.self) : "~")
-    }
-
     package var isLinkedSite: Bool { remote == Self.linkedSite }
 
     /// `offsite/photos`. It is part of stored names.

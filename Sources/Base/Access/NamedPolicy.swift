@@ -154,7 +154,8 @@ extension UserFile {
         let user = try user(account, name)
         try add(user.kind, account: account, name: new, key: user.key, roles: user.roles, now: now)
         try remove(account: account, name: name, now: now)
-        try change(account, user.kind.name(new), now: now) { renamed throws(Failure) in
+        // A site link takes an entry that is older than its predecessor for a restored one.
+        try change(account, user.kind.name(new), now: max(now, user.changed + Self.siteStep)) { renamed throws(Failure) in
             let changed = renamed.changed
             renamed = user
             renamed.name = user.kind.name(new)

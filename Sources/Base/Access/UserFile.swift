@@ -334,7 +334,7 @@ package struct UserFile: Sendable {
     func time(_ now: UInt64, of name: [UInt8]) -> UInt64 {
         let bucket = Self.bucket(of: name)
         let horizon = max(freed[bucket]?.horizon ?? 0, removals[bucket] + 1)
-        let next = entries[name].map { $0.user.changed + ($0.user.site == nil ? 1 : Self.siteStep) } ?? 1
+        let next = entries[name].map { $0.user.changed + (siteHorizon == nil ? 1 : Self.siteStep) } ?? 1
         return min(max(now, next, horizon), Self.maximumTime)
     }
 

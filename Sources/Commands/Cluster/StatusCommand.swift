@@ -99,6 +99,7 @@ private struct StatusReport {
         if saved > 0 || map.policies.contains(where: { $0.compression != nil }) {
             report.add("Compression: saves \(Terminal.size(saved)) on the devices")
         }
+        if let url = SiteHealth.url(in: map) { report.add("Linked site: \(url)") }
         if let apis = health.cloud { report.add("OpenStack services: \(apis.state.rawValue)") }
         if let hypervisor = health.hypervisor { report.add("Hypervisor: \(hypervisor.state.rawValue)") }
         for fact in HealthReport.Fact.allCases {
@@ -131,6 +132,6 @@ private struct StatusReport {
             "devices": devices, "capacity": capacity.json, "healthy": problems.isEmpty, "problems": problems,
             "notes": findings.filter { !$0.isProblem }, "warnings": warnings,
         ])
-        return value.with(health.readinessMembers)
+        return value.with(health.readinessMembers).merging(JSONValue(omittingNil: ["linked_site": SiteHealth.url(in: map)]))
     }
 }

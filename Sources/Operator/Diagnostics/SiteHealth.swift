@@ -12,6 +12,9 @@ package enum SiteHealth {
     private static let maxStatusAge = 90
     private static let maxClockOffset = 60
 
+    /// The URL of the linked site, if there is one.
+    package static func url(in map: ClusterMap) -> String? { (try? SiteLink.remote(in: map.settings))?.url }
+
     /// Throws if the state of the link cannot be read.
     package static func findings(map: ClusterMap, data: String) throws -> [Finding] {
         guard let remote = try SiteLink.remote(in: map.settings) else { return [] }

@@ -6,7 +6,9 @@ import os
 import unittest
 from unittest import mock
 
+import boto3
 from harness.barriers import run_workers
+from harness.minio_console import ROOT, ROOT_PASSWORD, ConsoleStore
 from harness.nodes import JoinTestCase
 from harness.operating import use_small_rings
 from harness.remotes import Relay, Site, current, listing
@@ -39,8 +41,8 @@ SETTINGS = {
 }
 
 
-def problems(site):
-    return json.loads(ringfort("site", "status", "--json", "--data", site.data, check=False).stdout)["problems"]
+def site_status(site):
+    return json.loads(ringfort("site", "status", "--json", "--data", site.data, check=False).stdout)
 
 
 def checks(site):
@@ -124,6 +126,21 @@ class ApartTests(unittest.TestCase):
         eventually(lambda: has(self.east.s3, "revived", "o"), "the bucket is back", 90)
         self.assertEqual(here.get_bucket_policy()["Policy"], denying("revived", "secret/"))
 
+    def test_objects_wait_for_the_policy_that_restricts_them(self):
+        here, there = self.shared("restricted")
+        here.put_object(Key="first", Body=b"x")
+        eventually(lambda: has(self.west.s3, "restricted", "first"), "objects are sent")
+        for relay in self.relays:
+            relay.fault = lambda method, path: 503 if path.startswith("/ringfort/") else None
+        here.put_bucket_policy(Policy=denying("restricted", "secret"))
+        eventually(lambda: "site-link-down" in checks(self.east), "doctor reports the outage", 90, pause=1)
+        here.put_object(Key="secret", Body=b"x")
+        eventually(lambda: site_status(self.east)["lag_seconds"] >= 3, "the object waits", pause=1)
+        self.assertEqual(len(listing(there)), 1)
+        self.cut(False)
+        eventually(lambda: len(listing(there)) == 2, "the object arrives", 90)
+        self.assertEqual(error_of(there.get_object, Key="secret"), "AccessDenied")
+
     def test_namesakes_stay_apart_until_one_is_deleted(self):
         self.cut()
         buckets = [Bucket(site.s3, "twins") for site in self.sites]
@@ -135,7 +152,7 @@ class ApartTests(unittest.TestCase):
         self.assertEqual(current(buckets[1]), {})
         buckets[1].delete_bucket()
         eventually(lambda: has(self.west.s3, "twins", "east"), "the other bucket takes its place", 90)
-        eventually(lambda: problems(self.east) == [], "the conflict ends", 90, pause=1)
+        eventually(lambda: site_status(self.east)["problems"] == [], "the conflict ends", 90, pause=1)
 
     def test_a_revocation_wins_over_a_later_change(self):
         east, west = (owners_client("iam", site) for site in self.sites)
@@ -144,7 +161,6 @@ class ApartTests(unittest.TestCase):
         self.cut()
         east.delete_access_key(UserName="rotated", AccessKeyId=old["AccessKeyId"])
         new = west.create_access_key(UserName="rotated")["AccessKey"]
-        eventually(lambda: "site-link-down" in checks(self.east), "doctor reports the outage", 90, pause=1)
         self.cut(False)
         eventually(
             lambda: is_known(key_client(self.east, new)) and not is_known(key_client(self.west, old)),
@@ -220,6 +236,23 @@ class ReplacementTests(JoinTestCase):
         eventually(lambda: not is_known(key_client(survivor, key)), "the revocation arrives")
 
 
+class MinIOTests(unittest.TestCase):
+    def test_two_stores_in_minios_place(self):
+        east, west = sites = ConsoleStore(self.addCleanup), ConsoleStore(self.addCleanup)
+        self.enterContext(mock.patch.dict(os.environ, MINIO_KMS_SECRET_KEY=f"k:{'A' * 43}="))
+        for site in sites:
+            site.data = site.scratch / "volume/.ringfort"
+        self.assertIn("ringfort minio server", link(east, Site(self.addCleanup), check=False).stderr)
+        link(east, west)
+        iam = boto3.client("iam", "us-east-1", endpoint_url=f"http://127.0.0.1:{east.port}", aws_access_key_id=ROOT, aws_secret_access_key=ROOT_PASSWORD)
+        s3 = key_client(west, add_application(iam, "app"))
+        east.s3.create_bucket(Bucket="photos")
+        east.s3.put_object(Bucket="photos", Key="o", Body=b"x", ServerSideEncryption="AES256")
+        eventually(lambda: has(s3, "photos", "o"), "the object and the user arrive")
+        # In MinIO's dialect, a leading slash is no part of the key.
+        self.assertEqual(west.s3.get_object(Bucket="photos", Key="/o")["ServerSideEncryption"], "AES256")
+
+
 class MigrationTests(unittest.TestCase):
     def test_users_move_between_two_ringforts(self):
         old, new = Site(self.addCleanup), Site(self.addCleanup)
@@ -227,7 +260,8 @@ class MigrationTests(unittest.TestCase):
         key = add_application(iam, "app")
         old.s3.create_bucket(Bucket="photos")
         old.s3.put_object(Bucket="photos", Key="o", Body=b"x")
-        variables = {"MC_HOST_old": f"http://{old.access_key}:{old.secret}@127.0.0.1:{old.port}"}
+        root = iam.create_access_key()["AccessKey"]
+        variables = {"MC_HOST_old": f"http://{root['AccessKeyId']}:{root['SecretAccessKey']}@127.0.0.1:{old.port}"}
         self.enterContext(mock.patch.dict(os.environ, variables))
         record = new.data.parent / "record"
         ringfort("migrate", "old", "--record", record, "--data", new.data)

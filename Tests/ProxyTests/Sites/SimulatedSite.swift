@@ -32,8 +32,10 @@ final class SimulatedSite: SiteRows {
         self.clock = clock
         directory = try UserDirectory(
             store: UserStore(path: "/nonexistent-ringfort/users", clusterKey: key), clusterKey: key, now: 0)
+        var file = UserFile(clusterKey: key)
+        try file.setSiteHorizon(0, now: clock)
         contents = Contents(
-            nodes: [UserFile(clusterKey: key), UserFile(clusterKey: key)],
+            nodes: [file, file],
             head: TableHead(
                 account: Self.account, container: Array("albums".utf8), policy: 0, created: .never, put: .never))
     }
@@ -65,7 +67,7 @@ final class SimulatedSite: SiteRows {
                 name: Array(name.utf8), value: Array(value.utf8), timestamp: Timestamp(ticks: max(now(), known + 1))))
     }
 
-    var settings: SiteFields? { Bucket(site: self).read(SiteRecord()).fields }
+    var settings: SiteFields? { Bucket(site: self).read(SiteRecord(), names: []).fields }
 
     // MARK: The link
 
@@ -131,7 +133,7 @@ final class SimulatedSite: SiteRows {
             SiteSettings.stricter(of: site.contents.head.container, field, later, earlier)
         }
 
-        func read(_ record: SiteRecord) -> SiteState {
+        func read(_ record: SiteRecord, names: [[UInt8]]) -> SiteState {
             SiteSettings.state(of: site.contents.head, isPresent: true, site.directory, now: 0)
         }
 

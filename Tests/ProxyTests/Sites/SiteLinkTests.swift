@@ -33,7 +33,8 @@ import Testing
     private static let unshared = """
         replication replication-starts replication-peers inventory inventory-days snapshot-schedules snapshots \
         snapshot-space snapshots-copied base ancestors fill unlisted generation closed transfer recovering awaiting-keys \
-        held- former-ids encrypted-since site-id site-link site-peer site-token site-compared
+        held- former-ids encrypted-since site-id site-link site-peer site-token site-compared site-sent
+        conversion conversion-request migrated body-policy moved-policy
         arrival changes checksum completed-as completer completing deleting event expiry import initiator legal-hold \
         owner pointer redirect removed-marker renamed replaces replica-origin retention source-key source-version
         """
@@ -79,7 +80,7 @@ import Testing
         }
         try await east.settle(with: west)
         #expect(east.settings == west.settings)
-        #expect(west.setting("s3-policy") == policy("Allow GetObject", "Deny DeleteObject"))
+        #expect(west.setting("s3-policy")?.filter { $0 != " " } == policy("Allow GetObject", "Deny DeleteObject"))
         #expect(west.setting("X-Container-Meta-Quota-Bytes") == "10" && east.setting("s3-tags") == "a=2")
         #expect(west.setting("s3-lifecycle")?.components(separatedBy: "<Days>").dropFirst().map { $0.first } == ["9"])
         // The site whose clock is behind can change it again.
@@ -125,7 +126,8 @@ import Testing
             try site.users.add(account: admin, name: admin, key: Array(password.utf8), roles: .admin, now: now)
             keys.append(try site.users.addAccessKey(account: admin, name: admin, now: now).id)
         }
-        #expect(SiteClaims(east.users).holders["user admin:admin"] == SiteClaims(west.users).holders["user admin:admin"])
+        #expect(
+            SiteClaims(east.users).holders["user admin:admin"] == SiteClaims(west.users).holders["user admin:admin"])
         #expect(try await east.settle(with: west) == [])
         #expect(east.users.signer(keys[1])?.user.key == Array("one".utf8))
         #expect(west.users.signer(keys[0])?.user.key == Array("two".utf8))

@@ -1,7 +1,7 @@
-import Access
 import Foundation
 import Testing
 
+@testable import Access
 @testable import Proxy
 
 /// Two linked sites under partitions, crashes, lagging nodes, wrong clocks and restores, from a seed.
@@ -24,6 +24,8 @@ import Testing
             var revokedAt: Set<Int> = []
             /// Whether both sites have known of its revocation.
             var isEnded = false
+            /// The sites that have had it together, and have not been restored since. Only they learn of its revocation.
+            var witnesses: Set<Int> = []
         }
 
         private let seed: UInt64
@@ -38,6 +40,7 @@ import Testing
         private var isExchanging = false
         private var serial = 0
         private(set) var revocations = 0
+        private(set) var events: [String] = []
 
         private static let readers = "X-Container-Read"
         private let account = SimulatedSite.account
@@ -45,6 +48,8 @@ import Testing
         init(seed: UInt64) throws {
             (self.seed, state) = (seed, seed)
             sites = try ["east", "west"].map { try SimulatedSite($0, clock: 170_000_000_000_000) }
+            // The ids of users follow from the time.
+            sites[1].clock += 1_000_003
             backups = sites.map(\.contents)
         }
 
@@ -61,13 +66,21 @@ import Testing
                 let side = pick(2)
                 switch pick(40) {
                 case 0..<14: try act(at: side)
-                case 14..<19: try sites[side].gossip(to: pick(2))
+                case 14..<19:
+                    let node = pick(2)
+                    events.append("\(side) gossips to \(node)")
+                    try sites[side].gossip(to: node)
                 case 19..<32: if !isCut { try await exchange(from: side) }
                 case 32, 33: isCut.toggle()
                 case 34: sites[side].clock = sites[side].clock + UInt64(pick(720_000_000)) - 360_000_000
-                case 35, 36: backups[side] = sites[side].contents
+                case 35, 36:
+                    events.append("\(side) is backed up")
+                    backups[side] = sites[side].contents
                 case 37: restore(side)
                 default: try await settle()
+                }
+                for (index, grant) in grants.enumerated() where sites.allSatisfy(grant.holds) {
+                    grants[index].witnesses = [0, 1]
                 }
                 for (side, site) in sites.enumerated() {
                     for grant in grants where grant.revokedAt.contains(side) {
@@ -89,6 +102,7 @@ import Testing
             let choice = pick(10)
             if choice < 4, !held.isEmpty {
                 let index = held[pick(held.count)]
+                events.append("\(side) revokes \(grants[index].title)")
                 try grants[index].revoke(site)
                 noteEdit(of: grants[index].user, at: side)
                 // A user's grants go with them.
@@ -116,10 +130,13 @@ import Testing
         private func change(_ user: UserFile.User, choice: Int, name: [UInt8], at side: Int) throws {
             let (site, account) = (sites[side], account)
             noteEdit(of: user.id, at: side)
-            if choice == 6, !isExchanging {
+            // Before the link has marked a user, another name makes them another user.
+            let isMarked = SharedEntry(user, in: site.users)?.state(in: site.users).token != nil
+            if choice == 6, isMarked, !isExchanging {
                 try site.users.rename(account: account, name: user.name, to: name, now: site.now())
+                events.append("\(side) renames \(String(decoding: user.name, as: UTF8.self)) to n\(serial)")
                 hasRenamed = true
-                try site.gossip(to: 1)
+                for site in sites { for node in 0..<2 { try site.gossip(to: node) } }
             } else if choice == 7 {
                 let document = #"{"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}"#
                 let policy = NamedPolicy(name: name, document: Array(document.utf8))
@@ -147,6 +164,7 @@ import Testing
             func find(_ site: SimulatedSite) -> UserFile.User? {
                 site.users.principals(.user, of: account).first { $0.id == id }
             }
+            events.append("\(side) gives \(kind) \(serial) to \(String(decoding: user.name, as: UTF8.self))")
             let owner = grants.first { $0.user == id }
             grants.append(
                 Grant(
@@ -191,6 +209,7 @@ import Testing
             }
             defer { for site in sites { site.interrupt = {} } }
             for name in own.differences(from: other, on: node, otherNode) + [SimulatedSite.bucketName] {
+                events.append("\(side) exchanges \(name) on nodes \(node) and \(otherNode)")
                 do {
                     let sent = try await own.step(name, on: node).record
                     guard pick(10) > 0 else { continue }
@@ -198,7 +217,7 @@ import Testing
                     guard pick(10) > 0 else { continue }
                     try await own.step(name, on: node, merging: received)
                 } catch is SimulatedSite.Crash {
-                    return
+                    return events.append("crash")
                 } catch let error as OperationError where error == .contended {}
             }
         }
@@ -213,9 +232,15 @@ import Testing
             } else {
                 sites[side].contents.nodes = backups[side].nodes
             }
+            events.append("\(side) is restored\(isWhole ? "" : ", only its users")")
             let lost = Set(grants.filter { $0.newAt == side && $0.title.hasPrefix("user") }.map(\.user))
             for index in grants.indices {
                 let wasRevoked = grants[index].revokedAt.remove(side) != nil
+                grants[index].witnesses.remove(side)
+                if grants[index].witnesses.isEmpty {
+                    if grants[index].isEnded || !grants[index].revokedAt.isEmpty { grants[index].mustLast = false }
+                    (grants[index].isEnded, grants[index].revokedAt) = (false, [])
+                }
                 if grants[index].newAt == side || wasRevoked || lost.contains(grants[index].user) {
                     grants[index].mustLast = false
                 }
@@ -223,6 +248,7 @@ import Testing
         }
 
         private func settle() async throws {
+            events.append("the sites settle")
             let problems = try await sites[0].settle(with: sites[1])
             try #require(problems == [] && sites[0].differences(from: sites[1]) == [], "seed \(seed) does not converge")
             func describe(_ site: SimulatedSite) -> [String] {
@@ -246,7 +272,10 @@ import Testing
         var revocations = 0
         for seed in 1...seeds {
             let run = try Run(seed: seed)
-            try await run.run()
+            do { try await run.run() } catch {
+                Issue.record("seed \(seed): \(error), after\n\(run.events.joined(separator: "\n"))")
+                return
+            }
             revocations += run.revocations
         }
         #expect(revocations > 5 * seeds)

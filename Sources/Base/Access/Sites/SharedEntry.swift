@@ -70,6 +70,9 @@ package struct SharedEntry: Hashable, Sendable {
 
     private var isAdministrator: Bool { kind == .user && created == nil }
 
+    /// Links end when the time of such a mark changes, so it is not rewritten for a token.
+    private var isRevokedID: Bool { kind == .mark && key.starts(with: "id-".utf8) }
+
     private func qualified(_ name: [UInt8]) -> [UInt8] { account + [UInt8(ascii: ":")] + name }
 
     private func markName(in file: UserFile) -> [UInt8]? {
@@ -92,31 +95,36 @@ package struct SharedEntry: Hashable, Sendable {
 
     private func fields(of user: UserFile.User) -> SiteFields { kind == .mark ? ["mark": user.key] : user.siteFields }
 
-    /// - Parameter record: has the name under which a deletion is found.
-    package func state(in file: UserFile, _ record: SiteRecord = SiteRecord()) -> SiteState {
-        guard let user = find(in: file) else { return absence(in: file, record) }
+    /// - Parameters:
+    ///   - record: tells its tombstone from that of a namesake.
+    ///   - names: those that it has had here.
+    package func state(in file: UserFile, _ record: SiteRecord = SiteRecord(), names: [[UInt8]] = []) -> SiteState {
+        guard let user = find(in: file) else { return absence(in: file, record, names) }
         var state = SiteState(fields(of: user))
         state.token = user.site?.token
-        // Links end when the time of such a mark changes.
-        state.carriesToken = !(kind == .mark && key.starts(with: "id-".utf8))
+        state.carriesToken = !isRevokedID
         state.stamp = Int(user.changed)
         state.time = state.stamp
         if kind == .policy || kind == .mark || isAdministrator { state.birth = Int(user.created) }
         return state
     }
 
-    private func absence(in file: UserFile, _ record: SiteRecord) -> SiteState {
+    private func absence(in file: UserFile, _ record: SiteRecord, _ names: [[UInt8]]) -> SiteState {
         // A site can be without its administrator. The other then keeps its own, without the shared keys.
         var state = SiteState(isAdministrator ? [:] : nil)
-        state.carriesToken = !isAdministrator
+        state.carriesToken = !isAdministrator && !isRevokedID
         guard kind != .mark else { return state }
-        let name = qualified(record["name"] ?? (kind == .policy ? PrincipalKind.policy.name(key) : key))
+        let first = kind == .policy ? PrincipalKind.policy.name(key) : key
+        let name = qualified(names.first ?? record["name"] ?? first)
         if let entry = file.entries[name] {
             state.stamp = Int(entry.user.changed)
-            state.isCertain =
-                entry.isRemoved && (kind == .policy || record["created"]?.siteText == "\(entry.user.created)")
+            state.isCertain = entry.isRemoved && kind == .policy
         } else if let mark = file.freed[UserFile.bucket(of: name)], !mark.keeps(name), !isAdministrator {
             state.stamp = Int(mark.horizon)
+        }
+        if kind != .policy, let created = created ?? record["created"].flatMap({ UInt64($0.siteText) }) {
+            let known = (names + [record["name"] ?? first, first]).compactMap { file.entries[qualified($0)] }
+            state.isFinal = known.contains { $0.isRemoved && $0.user.created == created }
         }
         state.time = state.stamp
         if isAdministrator { state.birth = state.stamp }
@@ -225,7 +233,7 @@ package struct SharedEntry: Hashable, Sendable {
         guard SharedEntry(user, in: file) == self else { throw .badName }
         if let present, !isSameName { try file.remove(account: account, name: present.name, now: now) }
         let keepsTokens = present?.key == user.key && present?.roles == user.roles
-        user.changed = file.time(now, of: user.qualifiedName)
+        user.changed = file.time(max(now, changed ?? 0), of: user.qualifiedName)
         // This node may only be lagging, and a client's later change on another must win.
         if let changed, isSameName || present == nil && file.entries[user.qualifiedName] == nil {
             let freed = file.freed[UserFile.bucket(of: user.qualifiedName)]

@@ -13,6 +13,8 @@ package struct SiteState: Sendable {
     package var birth = 0
     /// Whether the stamp is that of its own deletion, and not that of a namesake.
     package var isCertain = false
+    /// Whether it has been deleted for good, whatever the stamps say.
+    package var isFinal = false
     /// Of its last change, in 10-microsecond ticks since 1970.
     package var time = 0
 
@@ -58,6 +60,8 @@ package struct SiteRow: Codable, Equatable, Sendable {
     /// Newest first. An older one is for a change that a client has made just before the link's write.
     private var bases: [Base] = []
     private var attempts = 0
+    /// The last names that it has had here, newest first. Its tombstone has one of them.
+    package private(set) var names: [[UInt8]] = []
 
     /// Below `UserFile.siteStep`.
     private static let maxAttempts = 1000
@@ -69,6 +73,7 @@ package struct SiteRow: Codable, Equatable, Sendable {
     /// Adds to the record what clients have changed here.
     package mutating func absorb(_ state: SiteState, _ resolve: SiteRecord.Resolver) {
         guard var fields = state.fields else { return absorbAbsence(state, resolve) }
+        if let name = fields["name"] { names = [name] + names.filter { $0 != name }.prefix(3) }
         fields[SiteRecord.presence] = []
         guard let index = baseIndex(of: state) else { return absorbUnknown(state, fields, resolve) }
         var base = bases[index]
@@ -120,7 +125,10 @@ package struct SiteRow: Codable, Equatable, Sendable {
 
     /// Only evidence of a deletion counts. What is merely missing has been lost, or has not arrived.
     private mutating func absorbAbsence(_ state: SiteState, _ resolve: SiteRecord.Resolver) {
-        guard let newest = bases.first, !newest.isAbsent else {
+        if state.isFinal, !record.isDeleted {
+            record.merge(.init(nil, replacing: nil, at: state.time), as: SiteRecord.presence, resolve)
+        }
+        guard let newest = bases.first, !newest.isAbsent, !state.isFinal else {
             let stamp = max(state.stamp, bases.first?.stamp ?? 0)
             return bases = [absence(at: stamp)]
         }

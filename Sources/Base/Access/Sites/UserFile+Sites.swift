@@ -60,7 +60,7 @@ package struct SiteIndex: Sendable {
 }
 
 extension UserFile {
-    /// A client's change of a shared entry is at least so many ticks after the last, so that it beats the link's.
+    /// While the site is linked, a client's change is at least so many ticks after the last, so that it beats the link's.
     static let siteStep: UInt64 = 1024
     private static let siteMarkName = Array("site-link".utf8)
 

@@ -108,6 +108,7 @@ package final class StoreAdministration: ServiceAssembly {
             "map_version": .integer(Int(map.version)),
             "capacity": capacity.json, "nodes": .array(states), "devices": .array(devices),
             "findings": health.findings.stored, "cloud_facts": health.json["cloud_facts"] ?? .null,
+            "linked_site": SiteHealth.url(in: map).map(JSONValue.string) ?? .null,
         ]
     }
 

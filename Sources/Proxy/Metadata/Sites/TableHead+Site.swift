@@ -13,6 +13,8 @@ extension S3Item {
     package static let siteExpiry = Array("s3-site-expiry".utf8)
     /// See `SiteState.token`.
     static let siteToken = Array("s3-site-token".utf8)
+    /// `SiteSettings.digest` of the settings that the other site has. Objects are sent only under those.
+    static let siteSent = Array("s3-site-sent".utf8)
     /// Changes when a site makes its copy of the bucket anew.
     static let siteCopy = Array("s3-site-copy".utf8)
     /// The link and the `siteCopy` for which all versions have been queued.
@@ -26,8 +28,11 @@ extension TableHead {
     /// Whether its changes are queued for the linked site.
     package var isLinked: Bool { storedItem(S3Item.siteLink) != nil }
 
-    /// Where a site link sends its changes.
-    var siteDestination: RemoteDestination? { isLinked ? RemoteDestination(linkedBucket: container) : nil }
+    /// Where a site link sends its changes. It has the id, so that a lane never reads the backlog of a successor.
+    var siteDestination: RemoteDestination? {
+        guard isLinked, let siteID else { return nil }
+        return RemoteDestination(remote: RemoteDestination.linkedSite, bucket: String(decoding: siteID, as: UTF8.self))
+    }
 
     /// The owner's rules, and that of a site link.
     var appliedReplication: ReplicationRules? {

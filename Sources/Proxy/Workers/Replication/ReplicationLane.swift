@@ -233,9 +233,7 @@ final class ReplicationLane {
         let state: TableState
         do { state = try await loop.replicas.read(link.table) } catch { throw ReplicationFailure(error) }
         if state.isLive, state.head?.hasSettings(of: link.facts.head) == true { return }
-        // The key of a site link opens no successor of a bucket.
         guard state.isLive, let head = state.head,
-            !link.destination.isLinkedSite || head.siteID == link.facts.head.siteID,
             let changed = ReplicationLink(loop, ContainerFacts(of: link.facts.hash, head: head), link.destination)
         else {
             stop()
@@ -346,6 +344,7 @@ final class ReplicationLane {
     /// Starts a task for each key that may begin now. Every task of the sweep calls this again when it ends.
     private func pump() {
         while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), hasRoom, groups.hasRoom {
+            guard !link.awaitsSettings else { return }
             guard let batch = pending.first else { return refill() }
             guard let share = share(ofReady: batch.key) else {
                 pending.removeFirst()

@@ -14,6 +14,8 @@ struct ReplicationLink {
     let peer: String?
     /// Changes with the rules and the peer.
     let digest: String
+    /// Whether the linked site has yet to get settings of the bucket, which may restrict what is sent after them.
+    let awaitsSettings: Bool
 
     /// A backlog is counted up to this many entries.
     static let maxCounted = 100_000
@@ -34,6 +36,8 @@ struct ReplicationLink {
         self.rules = rules
         start = ReplicationStarts(of: facts.head)[destination] ?? .never
         peer = facts.peers[destination]
+        awaitsSettings =
+            destination.isLinkedSite && facts.head.storedItem(S3Item.siteSent) != SiteSettings.digest(of: facts.head)
         digest = Receipt.digest((facts.head.item(S3Item.replication) ?? []) + (peer.map { Array($0.utf8) } ?? []))
     }
 

@@ -72,7 +72,7 @@ final class SiteBucket: SiteItem {
         SiteSettings.stricter(of: table.container, field, later, earlier)
     }
 
-    func read(_ record: SiteRecord) async throws -> SiteState {
+    func read(_ record: SiteRecord, names: [[UInt8]]) async throws -> SiteState {
         let state = try await loop.replicas.read(table)
         // Its settings are held back, and would count as removed.
         guard !state.isLive || state.head?.isBeingRecovered != true else { throw RecoveryMark.refusal }
@@ -155,6 +155,14 @@ final class SiteBucket: SiteItem {
         let age = abs(Int64(clamping: loop.timestamps.wallTicks()) - Int64(clamping: link.timestamp.ticks))
         return link.timestamp <= head.created || !loop.cluster.hasOtherProxies
             || age * 10_000 > ContainerFactsCache.lifetime.nanoseconds * 3 / 2
+    }
+
+    /// Notes that the other site has the settings that were read last.
+    func noteSettingsSent() async throws {
+        guard !isAccount, let head else { return }
+        let digest = SiteSettings.digest(of: head)
+        guard head.storedItem(S3Item.siteSent) != digest else { return }
+        try await loop.replicas.update(table, metadata: [.init(name: S3Item.siteSent, value: digest)])
     }
 
     /// Lets the bucket's changes be sent, if both copies are ready. Returns whether they are.

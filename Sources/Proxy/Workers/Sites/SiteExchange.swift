@@ -115,6 +115,7 @@ package final class SiteExchange {
         guard let item = item(named: name) else { return true }
         var theirs: Message = try await send(.exchange, try await step(item, after: nil), over: link)
         var own = try await step(item, after: theirs)
+        if theirs.isPresent, own.record == theirs.record { try await (item as? SiteBucket)?.noteSettingsSent() }
         guard let bucket = item as? SiteBucket, own.record.isDeleted, !own.isPresent else {
             // The other site deletes a bucket here, or brings it back there.
             return own.isWhole && theirs.isWhole && own.isPresent == theirs.isPresent && own.record == theirs.record

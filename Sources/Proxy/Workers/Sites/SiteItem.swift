@@ -13,7 +13,8 @@ protocol SiteItem {
     /// For people.
     func title(_ record: SiteRecord) -> String
     func resolve(_ field: String, _ later: [UInt8]?, _ earlier: [UInt8]?) -> [UInt8]?
-    func read(_ record: SiteRecord) async throws -> SiteState
+    /// - Parameter names: see `SiteRow.names`.
+    func read(_ record: SiteRecord, names: [[UInt8]]) async throws -> SiteState
     /// For the state that was read last.
     func fit(_ fields: SiteFields) async throws -> SiteFit
     /// It may write nothing, as when a client has changed the item meanwhile.
@@ -48,7 +49,8 @@ extension SiteRows {
         for _ in 0..<5 {
             let stored = try await load(item.name)
             var row = stored?.row ?? SiteRow()
-            let state = try await item.read(row.record)
+            let state = try await item.read(
+                incoming.flatMap { $0.fields == nil ? nil : $0 } ?? row.record, names: row.names)
             row.absorb(state, item.resolve)
             if let incoming { row.record.merge(incoming, item.resolve) }
             var fit: SiteFit = (nil, nil)
@@ -89,7 +91,7 @@ struct SiteUser: SiteItem {
         UserFile.User.stricter(field, later, earlier)
     }
 
-    func read(_ record: SiteRecord) -> SiteState { entry.state(in: users(), record) }
+    func read(_ record: SiteRecord, names: [[UInt8]]) -> SiteState { entry.state(in: users(), record, names: names) }
 
     func fit(_ fields: SiteFields) async throws -> SiteFit {
         var isWaiting = false

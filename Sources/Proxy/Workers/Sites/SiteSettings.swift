@@ -59,6 +59,13 @@ enum SiteSettings {
         return state
     }
 
+    /// Of the shared items as they are stored.
+    static func digest(of head: TableHead) -> [UInt8] {
+        let items = head.metadata.filter { !$0.value.isEmpty && isShared($0.name) }
+        let sorted = items.sorted { $0.name.lexicographicallyPrecedes($1.name) }
+        return Array("\(SiteRecord.digest(sorted.flatMap { [$0.name, $0.value] }))".utf8)
+    }
+
     static func lastChange(of head: TableHead) -> Timestamp {
         head.metadata.reduce(max(head.put, head.deleted)) { max($0, $1.timestamp) }
     }

@@ -189,7 +189,7 @@ package final class SiteWorker: @unchecked Sendable {
         guard head?.isBeingRecovered != true, TransferMark(of: head) == nil else { return false }
         let obstacle = head.flatMap { LinkedVersioning($0).obstacle }
         try await exchange.ledger.report(obstacle, of: stem, title: "bucket \(table.path)")
-        if let head, obstacle == nil, head.siteDestination == nil || head.siteID == nil || Versioning(head) != .kept {
+        if let head, obstacle == nil, head.siteDestination == nil || Versioning(head) != .kept {
             let items = LinkedVersioning(head).missingItems(id: loop.timestamps.next(), keepDays: link.terms.keepDays)
             try await ContainerChanges(loop, table).post(metadata: items, state: state)
             return false
