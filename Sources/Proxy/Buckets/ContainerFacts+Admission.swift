@@ -34,7 +34,7 @@ extension ContainerFacts: WriteAdmission {
             else { return }
             // The upload began before a conversion, which may have passed its name by now.
             let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
-            try await loop.replicas.update(table, metadata: [TableHead.conversionRequest(loop.timestamps.next())])
+            try await loop.replicas.update(table, metadata: [ConversionItems.newRequest(loop.timestamps.next())])
             return
         }
         // The object must not show in a new bucket. The deletion found the bucket empty after this write's time, so the

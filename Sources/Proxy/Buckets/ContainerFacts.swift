@@ -203,7 +203,7 @@ extension TableHead {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
                     && ![BucketClosure.item, SnapshotSpace.item, FillProgress.item, ignored].contains($0.name)
                     && !Self.historyItems.contains($0.name) && $0.name != SnapshotSchedule.item
-                    && !Self.conversionItems.contains($0.name)
+                    && !ConversionItems.all.contains($0.name)
             }
             return Set(given.map { [$0.name, $0.value] })
         }

@@ -7,6 +7,7 @@ import random
 import subprocess
 import unittest
 
+from clusters.test_erasure import blob_bytes
 from harness import s3
 from harness.barriers import run_workers, sync_replicas
 from harness.ringfort import Store, ringfort
@@ -67,8 +68,10 @@ class ResticConversionTests(unittest.TestCase):
         run_workers(self.store, "object-replicator")
         sync_replicas(self.store)
         self.command("verify", "AUTH_admin/restic", timeout=300)
-        stored = sum(path.stat().st_size for path in self.store.data.glob("devices/*/blobs/*/*"))
-        self.assertLess(stored, 1.55 * (160 + 5 * KILLS) * MIB)
+        # A device keeps up to 1 GiB of freed files to write them again, but not over a restart.
+        self.store.stop()
+        self.store.start()
+        eventually(lambda: blob_bytes(self.store) < 1.55 * (160 + 5 * KILLS) * MIB, "the replicas are gone")
 
         for pair in itertools.combinations(sorted(self.store.data.glob("devices/*")), 2):
             with self.subTest(lost=[path.name for path in pair]):

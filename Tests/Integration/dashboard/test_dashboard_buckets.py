@@ -6,8 +6,10 @@ import unittest
 
 import boto3
 import botocore.config
+from harness.barriers import run_workers
 from harness.dashboard_client import MARKUP, Cloud, check_pages
 from harness.remotes import Site, add_remote, bodies, versioned
+from harness.ringfort import ringfort
 from harness.waiting import eventually
 
 TAGGED = {
@@ -58,6 +60,17 @@ class BucketFormTests(unittest.TestCase):
         block = {"RestrictPublicBuckets": True}
         self.s3.put_public_access_block(Bucket=self.name, PublicAccessBlockConfiguration=block)
         self.assertIn("Access Private", self.tab("General").text)
+
+    def test_a_conversion_shows_its_progress(self):
+        ringfort("policy", "create", "pair", "--replicas", 2, "--data", self.cloud.data)
+        ringfort("workers", "pause", "bucket-conversion", "--data", self.cloud.data)
+        self.s3.put_object(Bucket=self.name, Key="o", Body=bytes(1 << 20))
+        self.assertNotIn("Conver", self.tab("General").text)
+        self.user.do(self.tab("General"), "Change storage policy", policy="pair")
+        self.assertRegex(self.tab("General").text, r"Storage policy pair.*Converted 0 \w+ of 1(.0)? MiB")
+        ringfort("workers", "resume", "bucket-conversion", "--data", self.cloud.data)
+        run_workers(self.cloud, "bucket-conversion")
+        self.assertNotIn("Conver", self.tab("General").text)
 
     def test_lifecycle_rules(self):
         user, small = self.user, "all_storage_classes_128K"

@@ -4,9 +4,12 @@
 import http.client
 import json
 import os
+import pathlib
+import shutil
+import unittest
 
 from harness.barriers import run_workers, sync_replicas
-from harness.ringfort import ringfort
+from harness.ringfort import Store, ringfort
 from harness.s3 import Bucket
 from harness.uploads import Upload
 from harness.waiting import eventually
@@ -196,3 +199,32 @@ class ConversionTests(SnapshotTestCase):
         self.put("damaged", b"replaced")
         run_workers(self.store, "bucket-conversion")
         self.assertNotIn("conversion", self.shown())
+
+
+@unittest.skipUnless(os.geteuid() == 0, "needs root")
+class SpaceTests(unittest.TestCase):
+    def test_a_conversion_that_would_not_fit_is_refused(self):
+        store, size = Store(), 600 << 20
+        self.addCleanup(store.remove)
+        disk = store.scratch / "small"
+        disk.mkdir()
+        store.arguments += ["--replicas", "2", "--device", f"{disk}/a", "--device", f"{disk}/b"]
+        # The mount exists only for the server.
+        mount = f'mount -t tmpfs -o size={size} none {disk}; mkdir {disk}/a {disk}/b; exec "$@"'
+        store.prefix = ["unshare", "-m", "sh", "-ec", mount, "-"]
+        store.start()
+
+        def change(policy):
+            return ringfort("bucket", "set", "files", "--storage-policy", policy, "--data", store.data, check=False)
+
+        ringfort("policy", "create", "single", "--replicas", 1, "--data", store.data)
+        ringfort("bucket", "create", "files", "--data", store.data)
+        self.assertEqual(change("single").returncode, 0)
+        for number in range(20):
+            self.assertEqual(store.client()("PUT", f"/files/{number}", bytes(2 << 20)).status, 201)
+        # Besides the reserve, there is room for the share of either device, but not for both.
+        ballast = pathlib.Path(f"/proc/{store.process.pid}/root{disk}/ballast")
+        with ballast.open("wb") as file:
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(ballast.parent).free - size // 10 - (30 << 20))
+        self.assertIn("would not fit", change("Policy-0").stderr)
+        self.assertEqual(store.client()("HEAD", "/files").headers["X-Storage-Policy"], "single")

@@ -9,7 +9,7 @@ extension BucketPermit {
         let state = try await readState()
         guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
         if policy.index == head.bodyPolicy {
-            guard head.storedItem(TableHead.bodyPolicyItem) != nil, ConversionProgress(of: head) == nil else { return }
+            guard head.storedItem(ConversionItems.policy) != nil, ConversionProgress(of: head) == nil else { return }
         } else {
             let owner = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: account)).head
             guard
@@ -22,8 +22,8 @@ extension BucketPermit {
             try await ConversionPlan(loop: loop, head: head, policy: policy.index)
                 .check(bytes: state.bytesWithSnapshots, raisesLater: raisesLater)
         }
-        let item = ObjectHead.Header(name: TableHead.bodyPolicyItem, value: Array(String(policy.index).utf8))
-        try await update([item, TableHead.conversionRequest(loop.timestamps.next())], after: state)
+        let item = ObjectHead.Header(name: ConversionItems.policy, value: Array(String(policy.index).utf8))
+        try await update([item, ConversionItems.newRequest(loop.timestamps.next())], after: state)
         await waitForCaches()
     }
 }

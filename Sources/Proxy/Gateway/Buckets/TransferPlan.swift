@@ -14,15 +14,16 @@ struct TransferPlan {
     private let now: Int64
 
     private static let maxObstacles = 20
-    private static let kept = [
-        S3Item.tags, S3Item.cors, S3Item.policy, S3Item.policyBindsOwner, S3Item.publicAccess, S3Item.ownership,
-        S3Item.lifecycle, S3Item.smallObjectsStay, S3Item.lock, S3Item.encryption, S3Item.bucketKey,
-        S3Item.blockedEncryption, S3Item.region, S3Item.website, S3Item.payer, S3Item.dialect,
-        // A `Deny` that has held a lifecycle rule back goes on doing so.
-        RuleKind.lifecycle.authorsItem, SnapshotSchedule.item,
-        // A fork's inherited symlinks still name them.
-        TableHead.ancestorsName,
-    ] + TableHead.conversionItems
+    private static let kept =
+        [
+            S3Item.tags, S3Item.cors, S3Item.policy, S3Item.policyBindsOwner, S3Item.publicAccess, S3Item.ownership,
+            S3Item.lifecycle, S3Item.smallObjectsStay, S3Item.lock, S3Item.encryption, S3Item.bucketKey,
+            S3Item.blockedEncryption, S3Item.region, S3Item.website, S3Item.payer, S3Item.dialect,
+            // A `Deny` that has held a lifecycle rule back goes on doing so.
+            RuleKind.lifecycle.authorsItem, SnapshotSchedule.item,
+            // A fork's inherited symlinks still name them.
+            TableHead.ancestorsName,
+        ] + ConversionItems.all
     /// They grant something to the old owner's people, or name its other buckets.
     private static let dropped: [[UInt8]: String] = [
         S3Item.accessControlList: "the bucket's ACL", S3Item.logging: "access logging",

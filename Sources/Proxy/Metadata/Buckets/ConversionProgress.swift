@@ -27,7 +27,7 @@ package struct ConversionProgress: Equatable, Sendable {
 
     /// `nil` if no conversion is under way.
     package init?(of head: TableHead) {
-        guard let request = head.storedItem(TableHead.conversionRequestItem) else { return nil }
+        guard let request = head.storedItem(ConversionItems.request) else { return nil }
         var sum = Digest64()
         sum.add(head.account)
         sum.add(head.generation.rawValue)
@@ -70,19 +70,24 @@ package struct ConversionProgress: Equatable, Sendable {
     }
 }
 
-extension TableHead {
-    static let bodyPolicyItem = Array("s3-body-policy".utf8)
-    fileprivate static let conversionRequestItem = Array("s3-conversion-request".utf8)
+/// The items of a bucket's head that start a conversion.
+enum ConversionItems {
+    static let policy = Array("s3-body-policy".utf8)
+    static let request = Array("s3-conversion-request".utf8)
     /// They name a policy by its index, which means nothing in another cluster.
-    static let conversionItems = [bodyPolicyItem, conversionRequestItem, ConversionProgress.item]
-
-    /// The storage policy that users know as the bucket's: that of its large bodies. `policy` is that of its records.
-    package var bodyPolicy: UInt8 { storedItem(Self.bodyPolicyItem)?.decimal.flatMap { UInt8(exactly: $0) } ?? policy }
+    static let all = [policy, request, ConversionProgress.item]
 
     /// The item that has all records of a bucket looked at again.
     ///
     /// - Parameter nonce: a timestamp that is used for nothing else.
-    static func conversionRequest(_ nonce: Timestamp) -> ObjectHead.Header {
-        ObjectHead.Header(name: conversionRequestItem, value: Array(String(nonce.rawValue).utf8))
+    static func newRequest(_ nonce: Timestamp) -> ObjectHead.Header {
+        ObjectHead.Header(name: request, value: Array(String(nonce.rawValue).utf8))
+    }
+}
+
+extension TableHead {
+    /// The storage policy that users know as the bucket's: that of its large bodies. `policy` is that of its records.
+    package var bodyPolicy: UInt8 {
+        storedItem(ConversionItems.policy)?.decimal.flatMap(UInt8.init(exactly:)) ?? policy
     }
 }

@@ -8,7 +8,7 @@ enum ForkSettings {
     private static let inherited =
         [
             S3Item.publicAccess, S3Item.encryption, S3Item.bucketKey, S3Item.blockedEncryption, S3Item.dialect,
-            S3Item.payer, TableHead.bodyPolicyItem,
+            S3Item.payer, ConversionItems.policy,
         ] + ["X-Versions-Enabled", "X-Container-Meta-Audit-Objects"].map { Array($0.utf8) }
 
     static func items(of parent: TableHead, fork: [UInt8]) throws(OperationError) -> [ObjectHead.Header] {

@@ -29,7 +29,7 @@ package struct CatalogEntry: Equatable, Sendable {
     private static let transient = Set<[UInt8]>([
         [], TableHead.syncPointName, TableHead.closureName, TransferMark.item, S3Item.inventoryDays, RecoveryMark.item,
         RecoveryMark.awaitingItem, TableHead.ancestorsName, S3Item.siteLink, S3Item.sitePeer,
-    ]).union(TableHead.historyItems + TableHead.conversionItems)
+    ]).union(TableHead.historyItems + ConversionItems.all)
     /// The settings that make the store contact others.
     private static let outgoing = [S3Item.replication, S3Item.notifications, TableHead.syncTo]
     /// What applies while a bucket is being filled. All other settings are held, under names that no worker knows.
