@@ -71,10 +71,13 @@ struct ConversionPlan {
             }
             seen.formUnion(node.devices.map(\.device))
             for status in node.devices where growth[status.device] != nil {
-                // A node does not say here which devices share a file system. Those with the same figures may.
+                // A node does not say here which devices share a file system. Those with the same figures may,
+                // although they are measured up to a second apart.
+                let tolerance = min(status.totalBytes / 1_000, 256 << 20)
                 let sharing = node.devices.filter {
                     $0.device == status.device
-                        || $0.objects > 0 && ($0.totalBytes, $0.freeBytes) == (status.totalBytes, status.freeBytes)
+                        || $0.objects > 0 && $0.totalBytes == status.totalBytes
+                            && abs($0.freeBytes - status.freeBytes) <= tolerance
                 }
                 let needed = Int64(sharing.reduce(0) { $0 + (growth[$1.device] ?? 0) })
                 guard needed > status.room else { continue }

@@ -9,7 +9,7 @@ import shutil
 import unittest
 
 from harness.barriers import run_workers, sync_replicas
-from harness.ringfort import Store, ringfort
+from harness.ringfort import Store, ringfort, ringfort_json
 from harness.s3 import Bucket
 from harness.uploads import Upload
 from harness.waiting import eventually
@@ -226,5 +226,10 @@ class SpaceTests(unittest.TestCase):
         ballast = pathlib.Path(f"/proc/{store.process.pid}/root{disk}/ballast")
         with ballast.open("wb") as file:
             os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(ballast.parent).free - size // 10 - (30 << 20))
+
+        def free():
+            return {device["free_bytes"] for device in ringfort_json("status", "--data", store.data)["devices"]}
+
+        eventually(lambda: free() == {shutil.disk_usage(ballast.parent).free}, "the devices have measured their space")
         self.assertIn("would not fit", change("Policy-0").stderr)
         self.assertEqual(store.client()("HEAD", "/files").headers["X-Storage-Policy"], "single")

@@ -100,7 +100,7 @@ final class APIClient {
                         String(decoding: $0.name, as: UTF8.self).lowercased(),
                         .string(String(decoding: $0.value, as: UTF8.self)))
                 })
-        } else if !path.hasPrefix("s3:") || path.contains("?snapshot") || path.hasSuffix("?ringfort-usage"),
+        } else if !path.hasPrefix("s3:") || path.contains("?snapshot") || path.contains("?ringfort-"),
             !response.body.isEmpty, response.header("content-type")?.contains("json") == true
         {
             value = try JSONValue(parsing: response.body, depthLimit: 64)

@@ -17,6 +17,7 @@ enum SwiftContainers {
             var described = headers(of: head, state, permit)
             if permit.isOwner, request.swift.parameters.value(of: "x-ringfort-access") != nil {
                 described.append("X-Ringfort-Access", head.isPublic ? "public" as StaticString : "private")
+                if ConversionProgress(of: head) != nil { described.append("X-Ringfort-Converting", "true") }
             }
             return query.responseToHead(described)
         }
