@@ -49,7 +49,7 @@ extension S3Snapshots {
         guard let snapshot = try await find("name", permit) else { throw S3Error(.invalidArgument, "name is missing.") }
 
         let head = try await permit.readHead()
-        let changed = head.settings(changedSince: snapshot)
+        let changed = ChangedSettings.names(in: head, since: snapshot)
         var (disabled, hasRemovedPolicy) = (0, false)
         if given.isEmpty {
             if removesPolicy, changed.contains("policy"), head.item(S3Item.policy) != nil {

@@ -1,6 +1,7 @@
 package import StorageWire
 
-extension TableHead {
+/// Tells which of a bucket's settings a restore cannot bring back.
+package enum ChangedSettings {
     /// Items by their beginnings, and what users call their settings. The first match counts.
     private static let settingNames: [(item: [UInt8], name: String)] =
         [
@@ -19,8 +20,8 @@ extension TableHead {
         ].map { (item: String, name: String) in (Array(item.utf8), name) }
 
     /// The settings that were set or removed after a snapshot, which does not have their earlier values.
-    package func settings(changedSince snapshot: Snapshot) -> [String] {
-        let names = metadata.filter { $0.timestamp > snapshot.time }.compactMap { item in
+    package static func names(in head: TableHead, since snapshot: Snapshot) -> [String] {
+        let names = head.metadata.filter { $0.timestamp > snapshot.time }.compactMap { item in
             Self.settingNames.first {
                 S3Item.isOne(item.name) ? item.name == $0.item : item.name.starts(with: $0.item)
             }?.name
