@@ -4,7 +4,7 @@ import StorageWire
 import Synchronization
 
 /// Takes out of a listing's sums what the store keeps for itself: parts that wait for the sweeper, the copies of a
-/// move, manifests and queued records. Users can neither list nor delete those, so no quota counts them.
+/// move, uploads' manifests and queued records. Users can neither list nor delete those, so no quota counts them.
 ///
 /// This costs more than reading the sums, so it is done only before a quota would refuse a write. Whatever cannot be
 /// measured counts in full.
@@ -26,13 +26,15 @@ final class QuotaLeftovers: Sendable {
     /// The bytes that count for a bucket.
     ///
     /// - Parameter recent: the bytes of uploads that a replica may lack.
-    static func counted(in bucket: TableTarget, _ state: TableState, recent: Int64 = 0, _ loop: ProxyLoop) async -> Int64 {
+    static func counted(in bucket: TableTarget, _ state: TableState, recent: Int64 = 0, _ loop: ProxyLoop) async
+        -> Int64
+    {
         guard loop.usage.isAvailable else { return state.bytes }
         var counted = state.bytes
         for attempt in 1...attempts {
             guard let found = try? await loop.usage.measure(bucket, state: state, timeout: timeout) else { break }
-            guard found.space.isApproximate else { return min(state.bytes, found.space.visibleBytes) }
-            counted = min(state.bytes, Quota.total([(found.space.visibleBytes, 0), (recent, 0)]).bytes)
+            guard found.space.isApproximate else { return min(state.bytes, found.visibleBytes) }
+            counted = min(state.bytes, Quota.total([(found.visibleBytes, 0), (recent, 0)]).bytes)
             if found.hasBase || attempt == attempts { break }
             await loop.sleep(pause)
         }
@@ -63,7 +65,7 @@ final class QuotaLeftovers: Sendable {
         var bytes: AccountBytes = [:]
         for (row, result) in zip(rows, results) {
             guard case .success(let found)? = result else { continue }
-            bytes[row.policy, default: 0] &+= max(0, row.bytes - found.space.visibleBytes)
+            bytes[row.policy, default: 0] &+= max(0, row.bytes - found.visibleBytes)
         }
         return bytes
     }

@@ -1,6 +1,7 @@
 """What an account or a container may hold, as its owner or a reseller says."""
 # run.py: level=test part=store
 
+import base64
 import json
 import unittest
 
@@ -71,6 +72,15 @@ class QuotaTests(StoreTestCase):
         for name, status in [("dynamic", 413), ("static", 413), ("static?multipart-manifest=get", 201), ("part/0", 201)]:
             headers = {"Destination": f"{small[1:]}/{name.split('?')[0]}"}
             self.assertEqual(self.client("COPY", f"{self.container}/{name}", headers=headers).status, status, name)
+
+    def test_data_inside_a_manifest_counts(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "10000"})
+        self.assertEqual(self.put("segment", 1), 201)
+        manifest = json.dumps([{"path": f"{self.container}/segment"}, {"data": base64.b64encode(bytes(4500)).decode()}])
+        for name, status in ("a", 201), ("b", 413):
+            reply = self.client("PUT", f"{self.container}/{name}?multipart-manifest=put", manifest)
+            self.assertEqual(reply.status, status, name)
+            sync_replicas(self.store)
 
     def test_account(self):
         root = add_user(self, self.store.data, self.store.port, "root:root", ".reseller_admin")

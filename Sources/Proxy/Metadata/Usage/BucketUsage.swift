@@ -21,6 +21,11 @@ package struct BucketUsage: Sendable {
     package let hasBase: Bool
     /// Whether the replicas have agreed, so that another measurement would give the same.
     let isSettled: Bool
+    /// The manifests of static large objects. They are overhead, but a client can put any data into one.
+    private var clientManifests = Amount()
+
+    /// What users can list and delete, snapshots aside.
+    var visibleBytes: Int64 { (space[.current] + space[.oldVersions] + space[.uploads] + clientManifests).bytes }
 
     /// What a record's head and a listing's row take in the log and the index of one device, with short names.
     private static let (recordBytes, rowBytes): (Int64, Int64) = (300, 200)
@@ -40,6 +45,9 @@ package struct BucketUsage: Sendable {
             let amount = Amount(bytes: entry.bytes, diskBytes: disk, count: entry.rows)
             sums[rowClass.kind] = sums[rowClass.kind, default: Amount()] + amount
             own = own + Self.metadata(of: entry, in: head.policy, cluster)
+            if rowClass.kind == .segmentedObject || rowClass.kind == .segmentedVersion {
+                clientManifests = clientManifests + Amount(bytes: entry.otherBytes)
+            }
             guard Self.holdersOfData.contains(rowClass.kind), entry.bytes > 0 else { continue }
             bytesByPolicy[policy, default: 0] &+= entry.bytes
             if rowClass.isSmall { smallBytesByPolicy[rowClass.policy, default: 0] &+= entry.bytes }

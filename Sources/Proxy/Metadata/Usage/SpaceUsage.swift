@@ -71,9 +71,6 @@ package struct SpaceUsage: Equatable, Sendable {
         return total
     }
 
-    /// What users can list and delete, snapshots aside.
-    package var visibleBytes: Int64 { (self[.current] + self[.oldVersions] + self[.uploads]).bytes }
-
     package mutating func add(_ other: SpaceUsage) {
         amounts = zip(amounts, other.amounts).map { $0 + $1 }
         isApproximate = isApproximate || other.isApproximate
