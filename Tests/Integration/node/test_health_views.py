@@ -38,10 +38,14 @@ def sign_in(node, port):
 
 @needs_prometheus
 class ConsoleTests(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(unittest.mock.patch.dict(os.environ, MINIO_PROMETHEUS_AUTH_TYPE="public"))
+
     def test_a_dead_second_site_of_minio_server(self):
         remote = Site(self.addCleanup)
         with quick_rounds(0.25), unittest.mock.patch.dict(os.environ, RINGFORT_REPLICATE_EVERY="1"):
             store = ConsoleStore(self.addCleanup)
+        self.enterContext(unittest.mock.patch.dict(os.environ, MINIO_KMS_SECRET_KEY=f"k:{'A' * 43}="))
         store.data = store.scratch / "volume/.ringfort"
         views = HealthViews(self.addCleanup, store.data, store.port, lambda: store.root.get("disks"))
         bucket, _ = versioned(store.s3, "lake"), versioned(remote.s3, "lake")
@@ -63,6 +67,7 @@ class ConsoleTests(unittest.TestCase):
             drives.s3.put_object(Bucket="harmed", Key="lost", Body=os.urandom(1 << 20))
         part = next(drives.paths[0].glob("harmed/lost/*/part.1"))
         part.write_bytes(b"")
+        drives.server.prefix += ["MINIO_BROWSER=on"]
         drives.server.arguments += ["--console-address", f"127.0.0.1:{port}"]
         with quick_rounds(1):
             drives.server.start()
@@ -163,6 +168,8 @@ class OutsideConnectionTests(unittest.TestCase):
         domain = self.identity("POST", "/domains", {"domain": {"name": "staff"}})["domain"]["id"]
         config = {"identity": {"driver": "ldap"}, "ldap": directory.options(sync_interval=1)}
         self.identity("PUT", f"/domains/{domain}/config", {"config": config})
+        directory.add_users("lee")
+        self.identity("GET", f"/users?domain_id={domain}", None)
         directory.stop()
         self.views.see("directory-unavailable", "directory of the domain staff")
         directory.start()
@@ -237,7 +244,7 @@ class ClusterTests(unittest.TestCase):
         self.views = HealthViews(self.addCleanup, self.one.data, self.one.port, lambda: visitor.get("store"))
 
     def test_a_node_without_metrics_is_seen_through_another_and_its_advice_works(self):
-        self.three.join(self.one.token(), "--role", "storage")
+        self.three.join(self.one.token("--role", "storage"))
         (self.three.data / "devices/sdx").mkdir(parents=True)
         finding = self.views.see("unused-disk", "sdx is not a device")
         self.assertEqual(finding["node"], "three")
@@ -262,11 +269,13 @@ class ClusterTests(unittest.TestCase):
             alias = ["alias", "set", "store", self.one.url, facts["AWS_ACCESS_KEY_ID"], facts["AWS_SECRET_ACCESS_KEY"]]
             subprocess.run([*command, *alias, "--api", "s3v4"], check=True, capture_output=True)
 
-            def info():
-                return subprocess.run([*command, "admin", "info", "store"], capture_output=True, text=True).stdout
+            def info(*options):
+                words = [*command, *options, "admin", "info", "store"]
+                return subprocess.run(words, capture_output=True, text=True).stdout
 
             eventually(lambda: re.search(r"three\s+Uptime: offline", info()), "mc shows the node as offline")
-            self.assertIn("2/3", info())
+            network = json.loads(info("--json"))["info"]["servers"][0]["network"]
+            self.assertEqual((network["two"], network["three"]), ("online", "offline"))
         self.three.signal(signal.SIGCONT)
         self.views.see_end("node-unreachable", "Node three is unreachable")
 
