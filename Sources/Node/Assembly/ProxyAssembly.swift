@@ -92,7 +92,8 @@ package final class ProxyAssembly: Sendable {
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
         self.objectKeys = objectKeys
         api.signIns.allow(freeAttempts: settings.signInAttempts)
-        api.users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?.secret
+        api.users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?
+            .secret(forRequestsTo: SiteSurvey.id(of: cluster))
         let digestLanes = DigestLanes(
             workers, maxWorkers: System.coreCount / 2, patience: .milliseconds(12),
             takesSHA256: getenv("RINGFORT_TEST_SHA_LANES") == nil ? nil : true)
@@ -173,7 +174,8 @@ package final class ProxyAssembly: Sendable {
         }
         let cluster = rings.cluster(nodes)
         api.signIns.allow(freeAttempts: settings.signInAttempts)
-        users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?.secret
+        users.site.secret = SiteLink(among: settings.settings?.remotes, objectKeys)?
+            .secret(forRequestsTo: SiteSurvey.id(of: cluster))
         inUse.add(cluster, version: rings.version)
         policies.withLock { $0 = cluster.policies }
         for loop in loops {

@@ -9,20 +9,26 @@ package struct LinkedVersioning {
 
     package static let refusal = "The bucket is shared with a linked site, so its versioning stays on."
 
-    /// A client's change of settings. Whoever turns versioning on wants to keep old versions.
+    /// A client's change of settings. Whoever turns versioning on, or has a rule for old versions, ends the link's expiry.
+    ///
+    /// It ends for good, because a conflict between the sites can drop the rule.
     func checking(_ changes: [ObjectHead.Header]) throws(OperationError) -> [ObjectHead.Header] {
-        guard let versioning = changes.last(where: { $0.name == S3Item.versioning }) else { return changes }
-        guard versioning.value.equals("True") else {
-            if head.isLinked { throw OperationError(.conflict, Self.refusal) }
-            return changes
-        }
-        return head.storedItem(S3Item.siteExpiry) == nil ? changes : changes + [.init(name: S3Item.siteExpiry, value: [])]
+        let isEnabled = changes.last { $0.name == S3Item.versioning }?.value.equals("True")
+        if isEnabled == false, head.isLinked { throw OperationError(.conflict, Self.refusal) }
+        guard head.storedItem(S3Item.siteExpiry) != nil else { return changes }
+        let rules = changes.last { $0.name == S3Item.lifecycle }.flatMap { CompressedItem.value(ofStored: $0.value) }
+        guard isEnabled == true || Self.coversOldVersions(rules) else { return changes }
+        return changes + [.init(name: S3Item.siteExpiry, value: [])]
+    }
+
+    private static func coversOldVersions(_ lifecycle: [UInt8]?) -> Bool {
+        lifecycle?.contains("NoncurrentVersion".utf8) == true
     }
 
     /// The owner's rules, and the expiry of a site link unless the owner has a say about old versions.
     var lifecycle: LifecycleRules? {
         guard let days = head.storedItem(S3Item.siteExpiry)?.decimal, head.storedItem(S3Item.lock) == nil,
-            head.item(S3Item.lifecycle)?.contains("NoncurrentVersion".utf8) != true
+            !Self.coversOldVersions(head.item(S3Item.lifecycle))
         else { return head.lifecycle }
         let text =
             "<LifecycleConfiguration><Rule><ID>ringfort-site-link</ID><Filter/><Status>Enabled</Status>"
@@ -53,7 +59,9 @@ package struct LinkedVersioning {
         guard Versioning(head) != .kept else { return items }
         items.append(.init(name: S3Item.versioning, value: Array("True".utf8)))
         // A suspended bucket has old versions that its owner has chosen to keep.
-        guard head.storedItem(S3Item.versioning) == nil else { return items }
+        guard head.storedItem(S3Item.versioning) == nil, !Self.coversOldVersions(head.item(S3Item.lifecycle)) else {
+            return items
+        }
         return items + [.init(name: S3Item.siteExpiry, value: Array("\(keepDays)".utf8))]
     }
 }

@@ -18,7 +18,9 @@ package struct SiteLink: Equatable, Sendable {
 
     package let remote: Remote
     package let terms: Terms
-    package let secret: SiteSecret
+    /// For requests to the other site.
+    package var secret: SiteSecret { secret(forRequestsTo: terms.peer) }
+    private let shared: SiteSecret
 
     package static let setting = Remote.settingPrefix + RemoteDestination.linkedSite
     package static let keepDays = 1...36_500
@@ -40,7 +42,7 @@ package struct SiteLink: Equatable, Sendable {
         try remote.setCredentials(accessKey: secret.id, secretKey: secret.secret, keys: keys)
         self.remote = remote
         self.terms = terms
-        self.secret = secret
+        shared = secret
     }
 
     /// `nil` if there is none among the remotes, or these keys do not open it.
@@ -50,9 +52,17 @@ package struct SiteLink: Equatable, Sendable {
         else { return nil }
         self.remote = remote
         self.terms = terms
-        secret = SiteSecret(
+        shared = SiteSecret(
             id: String(decoding: pair.accessKey, as: UTF8.self), secret: String(decoding: pair.secretKey, as: UTF8.self)
         )
+    }
+
+    /// Each direction has its own, so a site whose link leads back to itself never takes itself for the other.
+    ///
+    /// - Parameter site: a `SiteSurvey.site`.
+    package func secret(forRequestsTo site: String) -> SiteSecret {
+        let code = KeyedDigest.sha256.code(of: Array("to \(site)".utf8), key: Array(shared.secret.utf8))
+        return SiteSecret(id: shared.id, secret: String(decoding: ByteText.hex(code), as: UTF8.self))
     }
 }
 

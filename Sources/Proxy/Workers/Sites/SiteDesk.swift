@@ -13,6 +13,8 @@ package struct SiteDesk {
 
     private static let wrongToken = OperationError(.forbidden, "the token has expired, or is not from this site")
     private static let notLinked = OperationError(.forbidden, "it is not linked with this site")
+    private static let ownRequest = OperationError(
+        .forbidden, "the request has come back to the site that sent it, so the link's URL leads to the wrong site")
 
     /// Throws unless the request names a secret that counts here. Only its body proves that the sender has it.
     ///
@@ -39,7 +41,12 @@ package struct SiteDesk {
     /// Both are encrypted.
     package func respond(to body: [UInt8]) async throws -> [UInt8] {
         func read<Message: Decodable>(_ type: Message.Type) throws -> Message {
-            do { return try secret.decrypt(body, context: Array(operation.rawValue.utf8)) } catch is CryptographyError {
+            let context = Array(operation.rawValue.utf8)
+            do { return try secret.decrypt(body, context: context) } catch is CryptographyError {
+                let outgoing = SiteLink(among: loop.settings?.remotes, loop.objectKeys)?.secret
+                if let outgoing, (try? outgoing.decrypt(body, context: context) as Message) != nil {
+                    throw Self.ownRequest
+                }
                 throw operation == .survey || operation == .link ? Self.wrongToken : Self.notLinked
             } catch {
                 throw OperationError(.invalid, "it cannot read the request. Run the same release at both sites")
