@@ -32,7 +32,7 @@ import Testing
     /// The items that stay at their site, and those that only objects have.
     private static let unshared = """
         replication replication-starts replication-peers inventory inventory-days snapshot-schedules snapshots \
-        snapshot-space snapshots-copied base ancestors fill unlisted generation closed transfer recovering awaiting-keys \
+        snapshot-space snapshots-copied base fill unlisted generation closed transfer recovering awaiting-keys \
         held- former-ids encrypted-since site-id site-link site-peer site-token site-compared site-sent
         conversion conversion-request migrated body-policy moved-policy
         arrival changes checksum completed-as completer completing deleting event expiry import initiator legal-hold \

@@ -12,6 +12,8 @@ enum SiteSettings {
         S3Item.bucketKey, S3Item.blockedEncryption, S3Item.logging, S3Item.region, S3Item.website,
         S3Item.notifications, S3Item.payer, RuleKind.lifecycle.authorsItem, RuleKind.logging.authorsItem,
         S3Item.siteExpiry, S3Item.siteCopy,
+        // Whoever may not read a bucket may not read its forks, at either site.
+        TableHead.ancestorsName,
     ])
     /// All other items of the Swift API are shared. The link keeps versioning on at each site, and a sync is one store's.
     private static let ownPrefixes = ["X-Versions-", "X-History-", "X-Container-Sync-", "X-Container-Sysmeta-"]
@@ -133,7 +135,9 @@ enum SiteSettings {
             return [later, earlier].compactMap { $0 }.min { $0.decimal ?? .max < $1.decimal ?? .max }
         }
         if text.hasSuffix("-Audit-Objects") { return earlier?.isTrueValue == true ? earlier : later }
-        if [S3Item.policyBindsOwner, S3Item.logging].contains(name) || text.hasSuffix("-authors") {
+        if [S3Item.policyBindsOwner, S3Item.logging, TableHead.ancestorsName].contains(name)
+            || text.hasSuffix("-authors")
+        {
             return later ?? earlier
         }
         func entry(_ value: [UInt8]?) -> CatalogEntry {
