@@ -115,6 +115,15 @@ class ApartTests(unittest.TestCase):
         eventually(lambda: has(self.west.s3, "emptied", "successor"), "the new bucket replaces the old one")
         self.assertEqual(listing(there), listing(here))
 
+    def test_a_bucket_that_keeps_failing_is_reported(self):
+        here, _ = self.shared("stuck")
+        self.relays[0].fault = lambda method, path: 503 if method == "DELETE" else None
+        here.delete_bucket()
+        eventually(lambda: "stuck" in str(site_status(self.east)["problems"]), "the status names it", 40, pause=1)
+        self.cut(False)
+        eventually(lambda: "stuck" not in str(site_status(self.east)["problems"]), "the report ends", 90, pause=1)
+        self.assertFalse(exists(self.west, "stuck"))
+
     def test_a_bucket_that_was_written_meanwhile_comes_back(self):
         here, there = self.shared("revived")
         here.put_bucket_policy(Policy=denying("revived", "secret/"))
@@ -244,7 +253,13 @@ class MinIOTests(unittest.TestCase):
             site.data = site.scratch / "volume/.ringfort"
         self.assertIn("ringfort minio server", link(east, Site(self.addCleanup), check=False).stderr)
         link(east, west)
-        iam = boto3.client("iam", "us-east-1", endpoint_url=f"http://127.0.0.1:{east.port}", aws_access_key_id=ROOT, aws_secret_access_key=ROOT_PASSWORD)
+        iam = boto3.client(
+            "iam",
+            "us-east-1",
+            endpoint_url=f"http://127.0.0.1:{east.port}",
+            aws_access_key_id=ROOT,
+            aws_secret_access_key=ROOT_PASSWORD,
+        )
         s3 = key_client(west, add_application(iam, "app"))
         east.s3.create_bucket(Bucket="photos")
         east.s3.put_object(Bucket="photos", Key="o", Body=b"x", ServerSideEncryption="AES256")

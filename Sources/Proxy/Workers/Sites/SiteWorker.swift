@@ -60,6 +60,8 @@ package final class SiteWorker: @unchecked Sendable {
     /// An unchanged bucket is exchanged this often, for the sake of a site that has been restored.
     private static let restSeconds: Int64 = 600
     private static let maxRetrySeconds: Int64 = 30
+    /// A table's further failures are reported as a conflict.
+    private static let quietFailures = 2
     private static let maxVisits = 200_000
 
     /// - Parameters:
@@ -165,15 +167,26 @@ package final class SiteWorker: @unchecked Sendable {
         var isDone = false
         do {
             isDone = try await synchronize(table, state, over: link, directory, on: walk.loop)
+            try await report(failure: nil, of: table, on: walk.loop)
             if last?.failures ?? 0 > 0, isDone { control.noteRecovery() }
         } catch  where error as? OperationError != .contended {
             control.note(error: "\(table.path): \(Self.describe(error))")
+            if last?.failures ?? 0 >= Self.quietFailures {
+                try? await report(failure: Self.describe(error), of: table, on: walk.loop)
+            }
         } catch {}
         let failures = isDone ? 0 : min((last?.failures ?? 0) + 1, 10)
         let due = now + (isDone ? Self.restSeconds : min(1 << failures / 2, Self.maxRetrySeconds))
         if visits.count >= Self.maxVisits { visits = [:] }
         visits[table.hash] = Visit(head: head.digest, users: revision, due: due, failures: failures)
         walk.rest(table, until: hasLinkKeys ? min(due, now + 5) : due)
+    }
+
+    /// No backlog shows a bucket or a setting that has not reached the other site.
+    private func report(failure: String?, of table: TableTarget, on loop: ProxyLoop) async throws {
+        let name = "failed " + SiteBucket.name(table.account, table.container, id: [])
+        let title = "\(table.container.isEmpty ? "account" : "bucket") \(table.path)"
+        try await SiteLedger(loop).report(failure, of: name, title: title)
     }
 
     /// Returns false if something is left to do.
