@@ -34,15 +34,15 @@ class LoggingTests(S3TestCase):
         self.s3.create_bucket(Bucket=self.name[:50] + "-logs")
         self.logs = Bucket(self.s3, self.name[:50] + "-logs")
 
-    def allow(self):
+    def allow(self, source=None, account="admin"):
         statement = {
             "Effect": "Allow",
             "Principal": {"Service": "logging.s3.amazonaws.com"},
             "Action": "s3:PutObject",
             "Resource": f"arn:aws:s3:::{self.logs.name}/in/*",
             "Condition": {
-                "ArnLike": {"aws:SourceArn": f"arn:aws:s3:::{self.name}"},
-                "StringEquals": {"aws:SourceAccount": "AUTH_admin"},
+                "ArnLike": {"aws:SourceArn": f"arn:aws:s3:::{source or self.name}"},
+                "StringEquals": {"aws:SourceAccount": f"AUTH_{account}"},
             },
         }
         self.logs.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
@@ -117,6 +117,16 @@ class LoggingTests(S3TestCase):
         self.assertRegex(
             key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$"
         )
+
+    def test_another_account_needs_a_policy(self):
+        theirs = Bucket(self.connect_other(), self.name[:50] + "-theirs")
+        theirs.create_bucket()
+        self.addCleanup(theirs.delete_bucket)
+        status = {"LoggingEnabled": {"TargetBucket": self.logs.name, "TargetPrefix": "in/"}}
+        self.logs.put_bucket_acl(ACL="log-delivery-write")
+        self.assertRefused("AccessDenied", theirs.put_bucket_logging, BucketLoggingStatus=status)
+        self.allow(theirs.name, self.other_account)
+        theirs.put_bucket_logging(BucketLoggingStatus=status)
 
     def test_a_deny_stops_the_log(self):
         def denials():

@@ -78,7 +78,7 @@ extension TableHead {
             || verdict(on: "s3.amazonaws.com", put: place, for: bucket, of: account) == .allowed
     }
 
-    /// Whether this bucket takes the log of another: by its policy, or by its access control list.
+    /// Whether this bucket takes the log of another: by its policy, or within its account by its access control list.
     ///
     /// Source: Amazon S3 User Guide, "Permissions for log delivery".
     package func takesLog(_ logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8]) -> Bool {
@@ -88,7 +88,9 @@ extension TableHead {
     func verdict(onLog logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8])
         -> PolicyVerdict
     {
-        let list = item(S3Item.accessControlList).map { counting(AccessControlList(stored: $0)) }
+        // A grant to the group cannot name a source, so it would let every account write here.
+        let stored = source == account ? item(S3Item.accessControlList) : nil
+        let list = stored.map { counting(AccessControlList(stored: $0)) }
         let isGranted = list?.grants.contains { grant in
             grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
         }
