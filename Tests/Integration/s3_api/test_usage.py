@@ -167,6 +167,14 @@ class UsageTests(SnapshotTestCase):
         figures = [(usage[term]["bytes"], usage[term]["count"]) for term in ("current", "old_versions")]
         self.assertEqual(figures, [(1_000, 2), (0, 1)])
 
+    def test_the_right_to_list_a_prefix_shows_no_usage(self):
+        mine = {"StringLike": {"s3:prefix": "mine/*"}}
+        user = self.user(
+            "usage-tenant", {"Effect": "Allow", "Action": "s3:ListBucket*", "Resource": "*", "Condition": mine}
+        )
+        self.send("GET", status=403, by=user, subresource="ringfort-usage")
+        self.send("GET", "prefix=mine%2F", status=400, by=user, subresource="ringfort-usage")
+
     def test_a_user_sees_only_the_buckets_that_they_may_list(self):
         for name in ("usage-open", "usage-closed"):
             self.s3.create_bucket(Bucket=name)

@@ -6,6 +6,12 @@ import S3Protocol
 enum S3Usage {
     static func getOfBucket(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         try requireUpgrade(request)
+        // They would satisfy a policy that lets somebody list only a part of the bucket.
+        let limits: [StaticString] = ["prefix", "delimiter", "max-keys"]
+        guard limits.allSatisfy({ request.s3.parameters.value(of: $0) == nil }) else {
+            throw S3Error(
+                .invalidArgument, "Usage is that of the whole bucket, and takes no prefix, delimiter or max-keys.")
+        }
         guard permit.table.snapshot == nil else {
             throw S3Error(.invalidRequest, "The space of a snapshot is counted with its bucket.")
         }
