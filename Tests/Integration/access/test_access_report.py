@@ -291,10 +291,10 @@ class ReportTests(OwnedBucketTestCase):
             f"group: {self.account}:group/team\n  Members: ann.",
             "website: ",
             "service: logging.s3.amazonaws.com",
-            "next-door\n  May set up rules that act across the account's buckets: policy own, statement 1.",
         ):
             self.assertIn(line, text)
         self.assertNotIn("idle", text)
+        self.assertNotIn("next-door", text)
 
         short = ringfort("access", "--data", cloud.data, f"{self.account}/{bucket.name}", "--objects", 0, check=False)
         self.assertEqual(short.returncode, 1)

@@ -4,6 +4,7 @@
 import json
 import os
 
+import boto3
 from harness.ringfort import ringfort
 from harness.s3 import Bucket, S3TestCase, connect
 from harness.uploads import Upload
@@ -149,6 +150,39 @@ class ReplicationTests(S3TestCase):
         self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule())
         self.put("a-secret-too")
         eventually(lambda: "a-secret-too" in self.keys(), "the rule acts as its new author")
+
+    def test_rights_on_one_bucket_open_no_other(self):
+        def client(service, *keys):
+            named = dict(zip(("aws_access_key_id", "aws_secret_access_key", "aws_session_token"), keys, strict=False))
+            made = boto3.client(service, "us-east-1", endpoint_url=self.s3.meta.endpoint_url, **named)
+            self.addCleanup(made.close)
+            return made
+
+        facts = self.store.credentials()
+        iam, sts = (client(name, facts["AWS_ACCESS_KEY_ID"], facts["AWS_SECRET_ACCESS_KEY"]) for name in ("iam", "sts"))
+        self.replicate()
+        statement = {"Effect": "Allow", "Action": "s3:*", "Resource": [f"arn:aws:s3:::{self.name}{end}" for end in ("", "/*")]}
+        policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+        iam.create_user(UserName="neighbor")
+        iam.put_user_policy(UserName="neighbor", PolicyName="one", PolicyDocument=policy)
+        user = iam.create_access_key(UserName="neighbor")["AccessKey"]
+        session = sts.get_federation_token(Name="limited", Policy=policy)["Credentials"]
+        inventory = {
+            "Id": "daily",
+            "IsEnabled": True,
+            "IncludedObjectVersions": "Current",
+            "Schedule": {"Frequency": "Daily"},
+            "Destination": {"S3BucketDestination": {"Bucket": f"arn:aws:s3:::{self.copies.name}", "Format": "CSV"}},
+        }
+        logging = {"LoggingEnabled": {"TargetBucket": self.copies.name, "TargetPrefix": ""}}
+        for keys in (user, session):
+            bucket = Bucket(client("s3", keys["AccessKeyId"], keys["SecretAccessKey"], keys.get("SessionToken")), self.name)
+            bucket.get_bucket_replication()
+            self.assertRefused("AccessDenied", bucket.put_bucket_replication, ReplicationConfiguration=self.rule())
+            self.assertRefused(
+                "AccessDenied", bucket.put_bucket_inventory_configuration, Id="daily", InventoryConfiguration=inventory
+            )
+            self.assertRefused("AccessDenied", bucket.put_bucket_logging, BucketLoggingStatus=logging)
 
     def test_a_copy_gets_the_default_encryption(self):
         default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}

@@ -37,9 +37,6 @@ package struct AccessSurvey {
         "admin:UpdateServiceAccount",
     ]
 
-    /// Their rules act in other buckets of the account, where only a `Deny` stops them.
-    private static let bucketRules = ["s3:PutReplicationConfiguration", "s3:PutInventoryConfiguration"]
-
     /// Begins with strangers and links.
     ///
     /// - Parameters:
@@ -192,7 +189,7 @@ package struct AccessSurvey {
         for account in [home]
             + users.accountsWithPrincipals.subtracting([home]).sorted(by: { $0.lexicographicallyPrecedes($1) })
         {
-            var found: [(principal: Principal, detours: [String])] = []
+            var found: [(principal: Principal, manages: String?)] = []
             for entry in PrincipalKind.identities.flatMap({ users.principals($0, of: account) }) {
                 guard !isFull else { return }
                 guard mayGoOn(count) else {
@@ -204,14 +201,16 @@ package struct AccessSurvey {
             }
             // Managing an account's users opens the bucket only if it is theirs, or one of them has access.
             let hasAccess = account == home || found.contains { !common.isSuperset(of: $0.principal.grants) }
-            for (var principal, detours) in found {
-                if hasAccess { principal.notes += detours }
-                add(principal, isNotable: hasAccess && !detours.isEmpty)
+            for (var principal, manages) in found {
+                if hasAccess, let manages {
+                    principal.notes.append("May manage or act as other users of the account: \(manages).")
+                }
+                add(principal, isNotable: hasAccess && manages != nil)
             }
         }
     }
 
-    private mutating func principals(of entry: UserFile.User) -> [(principal: Principal, detours: [String])] {
+    private mutating func principals(of entry: UserFile.User) -> [(principal: Principal, manages: String?)] {
         let name = text(entry.qualifiedName)
         let requester = requester(.standIn(for: entry, in: users))
         var own = Principal(kind: entry.kind.rawValue, name: name, credentials: (sessions[name] ?? []).map(\.id))
@@ -221,12 +220,12 @@ package struct AccessSurvey {
                 through: [.s3])
             own.grants = grants.filter { $0.sources.contains { $0.hasPrefix("policy ") } }
             own.notes = ["Members: \(members.isEmpty ? "none" : members.joined(separator: ", "))."]
-            return [(own, [])]
+            return [(own, nil)]
         }
         guard entry.kind != .role else {
             own.grants = probe(requester, openKeys: ["aws:userid"]).grants(through: [.s3])
             own.notes = Self.trusted(by: entry)
-            return [(own, detours(of: requester))]
+            return [(own, management(by: requester))]
         }
         let ownProbe = probe(requester)
         own.grants = ownProbe.grants(through: [.s3, .swift])
@@ -250,7 +249,7 @@ package struct AccessSurvey {
             let grants = probe(requester, openKeys: ["aws:userid"]).grants(through: [.s3])
             others.append(Principal(kind: "named sessions", name: name, grants: grants, notes: own.notes))
         }
-        return [(own, detours(of: requester))] + others.map { ($0, []) }
+        return [(own, management(by: requester))] + others.map { ($0, nil) }
     }
 
     /// Who can assume a role, also from outside, in the words of its trust policy.
@@ -265,22 +264,12 @@ package struct AccessSurvey {
         }
     }
 
-    /// The rights that open the bucket without being rights on it.
-    private func detours(of requester: Requester) -> [String] {
-        guard let principal = requester.principal else { return [] }
-        let manages = "May manage or act as other users of the account: "
-        if requester.owns(principal.home) { return [manages + "as its owner."] }
-        guard let policies = requester.policies else { return [] }
-        func source(ofAny actions: [String], on arn: String) -> String? {
-            Self.source(ofAny: actions, on: Array(arn.utf8), by: principal, policies.judge)
-        }
-        let rules = principal.home == bucket.head.account ? Self.bucketRules : []
-        return [
-            source(ofAny: Self.takeovers, on: "arn:aws:iam::").map { manages + $0 + "." },
-            source(ofAny: rules, on: "arn:aws:s3:::").map {
-                "May set up rules that act across the account's buckets: \($0)."
-            },
-        ].compactMap { $0 }
+    /// What may let somebody take over other users of their account; `nil` if nothing does.
+    private func management(by requester: Requester) -> String? {
+        guard let principal = requester.principal else { return nil }
+        if requester.owns(principal.home) { return "as its owner" }
+        guard let policies = requester.policies else { return nil }
+        return Self.source(ofAny: Self.takeovers, on: Array("arn:aws:iam::".utf8), by: principal, policies.judge)
     }
 
     /// A statement that may allow one of some actions on something that begins with `arn`.
