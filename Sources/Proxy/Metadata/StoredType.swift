@@ -33,7 +33,7 @@ package struct StoredType: Equatable, Sendable {
     /// The S3 API's `Last-Modified`, if the head was written again since: with other tags, or as a version.
     package private(set) var modified: Timestamp?
     /// When a client wrote its bytes, if a move has dated them later. The id of a null version follows from it.
-    private(set) var written: Timestamp?
+    package private(set) var written: Timestamp?
     /// When a version became current, if that does not follow from its id. See `VersionStack`.
     private(set) var order: Timestamp?
     /// Whether it is a version that is not committed yet. See `PendingVersion`.

@@ -8,10 +8,10 @@ import StorageWire
 /// Each part moves under its name (`BodyMove`). Then the object is written again, right after its last change, with
 /// its new storage class. A client's concurrent change either comes first and ends the move, or comes later and wins.
 ///
-/// Until the upgrade from 1.0 is finished, the bytes are copied as the parts of a new upload instead. Their names and
-/// contents follow from the object and the policy, so it does not matter whose write takes effect, and a move that has
-/// failed never deletes its copies. `abandon` does once the object has been replaced, and `UploadSweeper` once it is
-/// gone.
+/// Until the upgrade from 1.0 is finished, or if the parts' names have a policy, the bytes are copied as the parts of a
+/// new upload instead. Their names and contents follow from the object and the policy, so it does not matter whose write
+/// takes effect, and a move that has failed never deletes its copies. `abandon` does once the object has been replaced,
+/// and `UploadSweeper` once it is gone.
 struct ObjectMove {
     private let upload: MultipartUpload
     private let object: ObjectRecord
@@ -37,7 +37,14 @@ struct ObjectMove {
     func run() async throws(OperationError) -> Bool {
         guard try await canRewrite() else { return false }
         guard loop.cluster.formats >= .release1Point1 else { return try await moveToNewUpload() }
-        if object.type.manifest != nil, try await !moveParts() { return false }
+        if object.type.manifest != nil {
+            guard let parts = try await PartsCopy(loop, upload.key, changed: changed).readManifest()?.parts,
+                parts.allSatisfy({ $0.container == upload.key.container })
+            else { return false }
+            // The record of such a part would stay in its present class, which may survive less than the new one.
+            if parts.contains(where: { UploadName.policy(of: $0.object) != nil }) { return try await moveToNewUpload() }
+            guard try await move(parts) else { return false }
+        }
         guard let source = try await loop.records.open(upload.key, newest: true) else { return false }
         defer { source.close() }
         guard source.reply.timestamp == changed else { return false }
@@ -50,10 +57,7 @@ struct ObjectMove {
         return try await loop.records.rewrite(with: copy, head, if: changed, after: predecessor)
     }
 
-    private func moveParts() async throws(OperationError) -> Bool {
-        guard let parts = try await PartsCopy(loop, upload.key, changed: changed).readManifest()?.parts,
-            parts.allSatisfy({ $0.container == upload.key.container })
-        else { return false }
+    private func move(_ parts: [SegmentObject]) async throws(OperationError) -> Bool {
         var isComplete = true
         try await loop.executor.forEach(parts.count, width: Self.concurrentParts) { index in
             let part = upload.key.beside(parts[index].object)

@@ -4,16 +4,21 @@
 import http.client
 import json
 import os
+import socket
 import pathlib
 import shutil
 import unittest
 
+import botocore.auth
+import botocore.awsrequest
+import requests
+
 from harness.barriers import run_workers, sync_replicas
 from harness.ringfort import Store, ringfort, ringfort_json
-from harness.s3 import Bucket
+from harness.s3 import Bucket, connect
 from harness.uploads import Upload
 from harness.waiting import eventually
-from s3_api.test_bucket_snapshot_access import SnapshotTestCase, read
+from s3_api.test_bucket_snapshot_access import SOURCE, SnapshotTestCase, headers, read
 from s3_api.test_kept_records import CUSTOMER, TAGS, contents
 
 # Its fragments have files of their own.
@@ -66,8 +71,8 @@ class ConversionTests(SnapshotTestCase):
         sync_replicas(self.store)
         return {(info := path.stat()).st_ino: info.st_size for path in self.store.data.glob("devices/*/blobs/*/*")}
 
-    def copies(self, key):
-        found = json.loads(self.command("object", "where", f"AUTH_admin/{self.name}/{key}", "--json").stdout)
+    def copies(self, key, bucket=None):
+        found = json.loads(self.command("object", "where", f"AUTH_admin/{bucket or self.name}/{key}", "--json").stdout)
         return len(found.get("shared", []))
 
     def test_every_kind_of_record_moves_there_and_back(self):
@@ -149,6 +154,73 @@ class ConversionTests(SnapshotTestCase):
         run_workers(self.store, "bucket-conversion")
         self.assertEqual((self.copies("slow"), read(self.bucket, "slow") == body), (2, True))
 
+    def test_a_download_of_a_copy_outlasts_it(self):
+        # The copy has a link for each part. The first is longer than the buffers, so the second is opened late.
+        parts = [os.urandom(24 << 20), os.urandom(SIZE)]
+        earlier, upload = self.files(), Upload(self.bucket, "parts")
+        for number, part in enumerate(parts, 1):
+            upload.send(number, part)
+        upload.complete()
+        for key in ("moved", "replaced"):
+            self.bucket.copy_object(Key=key, CopySource=f"{self.name}/parts")
+
+        def download(key):
+            slow = http.client.HTTPConnection("127.0.0.1", self.store.port, timeout=60)
+            self.addCleanup(slow.close)
+            slow.connect()
+            slow.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 18)
+            path = f"{self.client.account}{self.container}/{key}"
+            slow.request("GET", path, headers={"X-Auth-Token": self.client.token})
+            return slow.getresponse()
+
+        moved, replaced = download("moved"), download("replaced")
+        links = self.files().items() - earlier.items()
+        second = {(inode, size) for inode, size in links if size < 2 * SIZE}
+        self.assertEqual(len(second), 3)
+        # The same ETag, but other bytes on the disks.
+        self.put("replaced", b"".join(parts), ServerSideEncryption="AES256")
+        self.convert("pair")
+        eventually(lambda: not second & self.files().items(), "the second part is freed")
+        self.assertTrue(moved.read() == b"".join(parts))
+        self.assertRaises(http.client.IncompleteRead, replaced.read)
+
+    def test_the_time_of_the_bytes_stays_after_a_post(self):
+        def written():
+            url = f"{self.s3.meta.endpoint_url}/{self.name}/o?versionId=null&x-ringfort-stored"
+            request = botocore.awsrequest.AWSRequest("HEAD", url)
+            botocore.auth.S3SigV4Auth(self.s3._get_credentials(), "s3", "us-east-1").add_auth(request)
+            return requests.head(url, headers=dict(request.headers), timeout=60).headers["x-ringfort-written"]
+
+        def post():
+            self.client("POST", f"{self.container}/o")
+            return self.bucket.head_object(Key="o")["LastModified"].timestamp()
+
+        self.put("o", os.urandom(SIZE))
+        before = written()
+        eventually(lambda: post() > int(before), "it is modified in a later second")
+        self.convert("pair")
+        self.assertEqual(written(), before)
+
+    def test_a_transfer_keeps_the_bodies_in_the_policy(self):
+        self.command("user", "create", "giver:ann", "--key", "k", "--role", ".admin")
+        giver = connect(self.store, "giver:ann", "k")
+        self.addCleanup(giver.close)
+        giver.create_bucket(Bucket="parent")
+        url = f"{giver.meta.endpoint_url}/parent?ringfort-storage-policy"
+        request = botocore.awsrequest.AWSRequest("PUT", url, headers={"x-ringfort-storage-policy": "pair"})
+        botocore.auth.S3SigV4Auth(giver._get_credentials(), "s3", "us-east-1").add_auth(request)
+        requests.put(url, headers=dict(request.headers), timeout=60).raise_for_status()
+        # A fork has its parent's policy, and no conversion that would move its bodies again.
+        with headers(giver, {SOURCE: "parent"}):
+            giver.create_bucket(Bucket="given")
+        giver.put_object(Bucket="given", Key="o", Body=(body := os.urandom(SIZE)))
+        self.command("bucket", "transfer", "giver/given", "--to", "admin", timeout=180)
+        self.addCleanup(giver.delete_bucket, Bucket="parent")
+        self.addCleanup(self.s3.delete_bucket, Bucket="given")
+        self.addCleanup(self.s3.delete_object, Bucket="given", Key="o")
+        self.assertEqual(self.shown("given")["storage_policy"], "pair")
+        self.assertEqual((self.copies("o", "given"), read(Bucket(self.s3, "given"), "o") == body), (2, True))
+
     def test_a_transition_leaves_nothing_and_stays_in_its_class(self):
         self.put("whole", os.urandom(SIZE))
         upload = Upload(self.bucket, "parts")
@@ -168,6 +240,20 @@ class ConversionTests(SnapshotTestCase):
         fragments = self.files()
         self.convert("pair")
         self.assertEqual(self.files(), fragments)
+
+    def test_a_transition_takes_the_records_out_of_the_earlier_class(self):
+        def policy_of_part():
+            (part,) = json.loads(self.client("GET", f"{self.container}/o?multipart-manifest=get").body)
+            return ("Policy-0", "coded", "pair")[int(part["name"].rsplit("\0", 1)[1])]
+
+        self.put("o", b"body", StorageClass="PAIR")
+        self.assertEqual(policy_of_part(), "pair")
+        rule = {"Status": "Enabled", "Filter": {"ObjectSizeGreaterThan": 1}}
+        rule["Transitions"] = [{"Date": "2020-01-01", "StorageClass": "CODED"}]
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
+        run_workers(self.store, "lifecycle")
+        self.assertEqual(self.bucket.head_object(Key="o")["StorageClass"], "CODED")
+        self.assertEqual((policy_of_part(), read(self.bucket, "o")), ("coded", b"body"))
 
     def test_a_new_bucket_starts_in_its_policy(self):
         self.command("bucket", "create", "born-coded", "--storage-policy", "coded")

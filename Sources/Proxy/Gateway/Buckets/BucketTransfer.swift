@@ -215,6 +215,7 @@ package final class BucketTransfer {
             report.bytes += object.reply.bodyLength == 0 ? 0 : head.size
             guard let keepsTimes, plan.obstacles.isEmpty else { return }
             let destination = try place(row.name, in: target, old.policy).with(history: stamp)
+                .with(containerBodyPolicy: old.bodyPolicy)
             if try await object.copy(as: head, to: destination, keepsTime: keepsTimes) { copied += 1 }
         }
         // The marks of completed uploads come last. The sweeper removes the parts of one whose object is missing.

@@ -19,6 +19,9 @@ final class SharedRead: BodyStream {
     private(set) var sawDeletion = false
     private let loop: ReplicaLoop
     private let target: ObjectTarget
+    /// The record that is being read, and where its bytes are. A move to another storage policy replaces both.
+    private var record: ObjectReply
+    private var links: SharedBody
     private var current: (index: Int, reader: Reader)?
     private var rest: Range<Int64> = 0..<0
     private var outlet: (any CachedBytesOutlet)?
@@ -29,17 +32,19 @@ final class SharedRead: BodyStream {
     private var isOpening = false
     private var isAdvancing = false
 
-    init(_ loop: ReplicaLoop, target: ObjectTarget, body: SharedBody) {
+    init(_ loop: ReplicaLoop, target: ObjectTarget, record: ObjectReply, body: SharedBody) {
         self.loop = loop
         self.target = target
+        self.record = record
         self.body = body
+        links = body
     }
 
     /// Opens a link, without reading its data. `completion` gets `nil` on success.
     func open(_ index: Int, completion: @escaping (StorageFailure?) -> Void) {
         close()
-        let extent = body.extents[index]
-        let link = target.link(extent.hash, in: body.policy ?? target.policy)
+        let extent = links.extents[index]
+        let link = target.link(extent.hash, in: links.policy ?? target.policy)
         if let layout = extent.layout {
             guard let placement = link.fragments else {
                 return completion(StorageFailure(.corrupt, "the policy has no fragments"))
@@ -118,11 +123,11 @@ final class SharedRead: BodyStream {
         defer { isAdvancing = false }
         while onEnd != nil, !isPaused, !isOpening, transfer == nil {
             var (index, start) = (0, Int64(0))
-            while index < body.extents.count, start + body.extents[index].size <= rest.lowerBound {
-                start += body.extents[index].size
+            while index < links.extents.count, start + links.extents[index].size <= rest.lowerBound {
+                start += links.extents[index].size
                 index += 1
             }
-            guard !rest.isEmpty, index < body.extents.count else {
+            guard !rest.isEmpty, index < links.extents.count else {
                 // Its caller may pull the next range at once.
                 finish(rest.isEmpty)
                 continue
@@ -130,16 +135,52 @@ final class SharedRead: BodyStream {
             guard let current, current.index == index else {
                 isOpening = true
                 open(index) { [unowned self] failure in
-                    isOpening = false
-                    if failure == nil { advance() } else { finish(false) }
+                    if failure == nil { endOpening(isOpen: true) } else { followMove() }
                 }
                 continue
             }
-            let end = min(rest.upperBound, start + body.extents[index].size)
+            let end = min(rest.upperBound, start + links.extents[index].size)
             let range = rest.lowerBound - start..<end - start
             rest = end..<rest.upperBound
             send(range, of: current.reader)
         }
+    }
+
+    private func endOpening(isOpen: Bool) {
+        isOpening = false
+        if isOpen { advance() } else { finish(false) }
+    }
+
+    /// A move frees the links that a running download has yet to open. It then goes on with the record's new form.
+    private func followMove() {
+        close()
+        let read = ObjectRead(loop, target: target, wanted: .body) { [unowned self] outcome in
+            guard case .found(let moved) = outcome, hasSameBytes(moved), case .replicas(let read, _)? = current?.reader
+            else { return endOpening(isOpen: false) }
+            let apart = bodyApart(from: moved)
+            let whole = apart ?? SharedBody([.init(hash: target.hash, size: moved.bodyLength, origin: 0, layout: nil)])
+            guard whole.size == body.size else { return endOpening(isOpen: false) }
+            (record, links) = (moved, whole)
+            if apart == nil { current = (0, .replicas(read, moved)) } else { close() }
+            endOpening(isOpen: true)
+        }
+        current = (-1, .replicas(read, nil))
+        read.start()
+    }
+
+    /// Whether it is a later form of the record. The headers have the key of an encrypted body, and the ETag does not.
+    private func hasSameBytes(_ other: ObjectReply) -> Bool {
+        guard other.dataTimestamp > record.dataTimestamp, let old = try? ObjectHead(decoding: record.head),
+            let new = try? ObjectHead(decoding: other.head)
+        else { return false }
+        return new.etag == old.etag && new.headers == old.headers
+    }
+
+    /// `nil` if the record holds its bytes itself.
+    private func bodyApart(from record: ObjectReply) -> SharedBody? {
+        guard target.fragments != nil, let coded = FragmentedBody(of: record) else { return SharedBody(of: record) }
+        let hash = coded.hash(of: target.hash)
+        return SharedBody([.init(hash: hash, size: coded.size, origin: coded.id, layout: coded.layout)])
     }
 
     private func send(_ range: Range<Int64>, of reader: Reader) {

@@ -334,7 +334,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             guard let body = SharedBody(of: record) else {
                 throw OperationError(StorageFailure(.corrupt, "the reference to the shared body is not valid"))
             }
-            let read = SharedRead(loop, target: target, body: body)
+            let read = SharedRead(loop, target: target, record: record, body: body)
             shared = read
             size = body.size
             failure = try await loop.executor.wait(whileConnected: client) { read.open(0, completion: $0) }

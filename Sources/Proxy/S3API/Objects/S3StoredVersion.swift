@@ -33,7 +33,8 @@ enum S3StoredVersion {
     ) {
         // A Swift POST changes `LastModified`. A `null` version is written again when it is replaced, but keeps its id.
         let null = VersionName.decode(object.object).flatMap { $0.id.isNull ? $0.id : nil }
-        let written = min(object.modified(reply.timestamp), null?.timestamp ?? reply.dataTimestamp)
+        let bytesWritten = null?.timestamp ?? object.storedType.written ?? reply.dataTimestamp
+        let written = min(object.modified(reply.timestamp), bytesWritten)
         headers.append("x-ringfort-written", ObjectDate(written, now: now).seconds)
         if let expiry = object.keyExpiry { headers.append("x-ringfort-expiry", Int64(clamping: expiry)) }
         if let mark = object.item(S3Item.importMark) { headers.append("x-ringfort-import", bytes: mark) }
