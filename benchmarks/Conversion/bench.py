@@ -57,13 +57,12 @@ class Store:
         return seconds
 
     def disk_bytes(self) -> int:
-        """Of all files on the devices, also those that are being written or wait to be used again."""
+        """Of the files of bodies, also unfinished and freed ones. The logs are allocated ahead, whatever they hold."""
         blocks = {}
-        for folder, _, names in os.walk(self.node.data / "devices"):
-            for name in names:
-                with contextlib.suppress(FileNotFoundError):
-                    info = os.stat(os.path.join(folder, name))
-                    blocks[info.st_ino] = info.st_blocks
+        for path in self.node.data.glob("devices/*/blobs/*/*"):
+            with contextlib.suppress(FileNotFoundError):
+                info = path.stat()
+                blocks[info.st_ino] = info.st_blocks
         return 512 * sum(blocks.values())
 
 

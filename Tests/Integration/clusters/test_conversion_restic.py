@@ -1,13 +1,13 @@
 """A restic repository stays whole during a conversion to 4+2 with kills, and afterwards without any two disks."""
 # run.py: level=test-all part=tools
 
+import contextlib
 import itertools
 import json
 import random
 import subprocess
 import unittest
 
-from clusters.test_erasure import blob_bytes
 from harness import s3
 from harness.barriers import run_workers, sync_replicas
 from harness.ringfort import Store, ringfort
@@ -68,10 +68,12 @@ class ResticConversionTests(unittest.TestCase):
         run_workers(self.store, "object-replicator")
         sync_replicas(self.store)
         self.command("verify", "AUTH_admin/restic", timeout=300)
-        # A device keeps up to 1 GiB of freed files to write them again, but not over a restart.
-        self.store.stop()
-        self.store.start()
-        eventually(lambda: blob_bytes(self.store) < 1.55 * (160 + 5 * KILLS) * MIB, "the replicas are gone")
+        with contextlib.closing(self.store.client()) as swift:
+            packs = [row["name"] for row in json.loads(swift("GET", "/restic?format=json").body) if row["bytes"] > MIB]
+        self.assertGreater(len(packs), 20)
+        for name in packs:
+            places = json.loads(self.command("object", "where", f"AUTH_admin/restic/{name}", "--json").stdout)
+            self.assertEqual([place["holds"]["state"] for place in places["shared"]], ["ok"] * 6, name)
 
         for pair in itertools.combinations(sorted(self.store.data.glob("devices/*")), 2):
             with self.subTest(lost=[path.name for path in pair]):
