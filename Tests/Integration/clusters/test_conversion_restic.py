@@ -4,7 +4,9 @@
 import contextlib
 import itertools
 import json
+import os
 import random
+import shutil
 import subprocess
 import unittest
 
@@ -15,6 +17,11 @@ from harness.waiting import eventually
 
 MIB = 1 << 20
 KILLS = 4
+
+
+def copy_or_link(source, target):
+    """The files of bodies are not changed."""
+    (os.link if "/blobs/" in source else shutil.copy2)(source, target)
 
 
 class ResticConversionTests(unittest.TestCase):
@@ -53,7 +60,7 @@ class ResticConversionTests(unittest.TestCase):
         self.command("policy", "set", "Policy-0", "--replicas", 5, "--yes")
         self.command("rebalance", "status", "--watch", timeout=300)
 
-        self.command("workers", "pace", "bucket-conversion", MIB)
+        self.command("workers", "pace", "bucket-conversion", MIB // 16)
         self.command(*change, "--no-wait")
         for number in range(KILLS):
             eventually(self.moved_bytes, "it moves bodies", pause=0.05)
@@ -75,17 +82,20 @@ class ResticConversionTests(unittest.TestCase):
             places = json.loads(self.command("object", "where", f"AUTH_admin/restic/{name}", "--json").stdout)
             self.assertEqual([place["holds"]["state"] for place in places["shared"]], ["ok"] * 6, name)
 
-        for pair in itertools.combinations(sorted(self.store.data.glob("devices/*")), 2):
-            with self.subTest(lost=[path.name for path in pair]):
-                self.store.stop()
-                away = [path.rename(self.store.scratch / path.name) for path in pair]
+        self.command("rebalance", "pause")
+        self.store.stop()
+        whole = self.store.data.rename(self.store.scratch / "whole")
+        for pair in itertools.combinations(sorted(path.name for path in whole.glob("devices/*")), 2):
+            with self.subTest(lost=pair):
+                shutil.copytree(whole, self.store.data, copy_function=copy_or_link)
                 try:
+                    for name in pair:
+                        shutil.rmtree(self.store.data / "devices" / name)
                     self.store.start()
                     self.restic("--no-lock", "check", "--read-data")
                 finally:
-                    self.store.stop()
-                    for path, place in zip(away, pair, strict=True):
-                        path.rename(place)
+                    self.store.kill()
+                    shutil.rmtree(self.store.data)
 
 
 if __name__ == "__main__":
