@@ -266,8 +266,7 @@ struct ReplicaCopy {
         let pointer = VersionPointer(version, object.with(type: object.storedType.with(policy: nil)))
         let isNewer: Precondition = { [loop] reply in
             guard let reply, let present = ObjectHead(live: reply, loop) else { return nil }
-            return (present.currentVersion?.timestamp ?? reply.dataTimestamp) < version.timestamp
-                ? nil : .conditionFailed
+            return ObjectRecord(reply, present, at: plan.key).holdsOlder(than: version) ? nil : .conditionFailed
         }
         do throws(OperationError) {
             guard try await VersionCommit(loop, plan).makeCurrent(pointer, if: isNewer) else { return }
@@ -289,9 +288,7 @@ struct ReplicaCopy {
     private func copyDeleteMarker(_ version: VersionID, to plan: WritePlan) async throws(OperationError) {
         let key = VersionedKey(loop, plan)
         try await key.writeMarker(version)
-        guard let present = try await loop.records.find(plan.key),
-            (present.head.currentVersion?.timestamp ?? present.reply.dataTimestamp) < version.timestamp
-        else { return }
+        guard let present = try await loop.records.find(plan.key), present.holdsOlder(than: version) else { return }
         try await key.unlink(ifPointingTo: present.head.currentVersion)
     }
 
@@ -302,11 +299,7 @@ struct ReplicaCopy {
             found.head.item(S3Item.replication) != status.stored,
             status == .completed || found.head.replicationStatus == .pending
         else { return }
-        // Within the tick of its last change, so that clients see no other time. The next moment is `ObjectMove`'s.
-        let changed = found.reply.timestamp
-        _ = try? await loop.records.update(place, at: changed.next.next) { present in
-            present.reply.timestamp == changed ? found.head.with(S3Item.replication, status.stored) : nil
-        }
+        try? await loop.records.updateInTick(of: found, at: place) { $0.with(S3Item.replication, status.stored) }
     }
 }
 

@@ -27,6 +27,9 @@ package struct ObjectRecord {
 
     /// For a key: the id of the null version that it holds in place of a pointer.
     var nullID: VersionID? { head.currentVersion == nil ? head.nullID(reply) : nil }
+
+    /// For a key: whether its current version is older than another.
+    func holdsOlder(than version: VersionID) -> Bool { (head.currentVersion?.timestamp ?? written) < version.timestamp }
 }
 
 /// What a read has found under one name.

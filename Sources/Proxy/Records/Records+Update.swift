@@ -32,6 +32,24 @@ extension Records {
         throw OperationError(StorageFailure(.busy, "newer writes kept arriving"))
     }
 
+    /// Changes a head within the tick of its last change, so that clients see no other time. It does nothing if a client
+    /// has changed the record since it was read, and starts over if only its body has moved.
+    func updateInTick(of record: ObjectRecord, at target: ObjectTarget, _ change: (ObjectHead) -> ObjectHead)
+        async throws(OperationError)
+    {
+        var record = record
+        for _ in 0..<loop.limits.maximumWriteRounds {
+            let (changed, head) = (record.reply.timestamp, change(record.head))
+            // The next moment is `ObjectMove`'s.
+            let stored = try await update(target, at: changed.next.next) { $0.reply.timestamp == changed ? head : nil }
+            guard stored == nil, let moved = try await find(target), moved.reply.timestamp.ticks == changed.ticks,
+                moved.reply.dataTimestamp != record.reply.dataTimestamp, moved.type.written != nil
+            else { return }
+            record = moved
+        }
+        throw .contended
+    }
+
     private func attempt(
         _ target: ObjectTarget, at timestamp: Timestamp?, isFirst: Bool, _ change: (ObjectRecord) -> ObjectHead?
     ) async throws(OperationError) -> Attempt {

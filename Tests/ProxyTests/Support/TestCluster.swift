@@ -226,6 +226,25 @@ final class TestCluster: @unchecked Sendable {
         return [fills.control, snapshots.control].map(\.status.lastError).filter { !$0.isEmpty }
     }
 
+    /// One run of the conversion of the container `c`, whether it fails or not.
+    func convert() async throws {
+        let (workers, cluster, bucket) = (workers, cluster, container())
+        let eventLoop = eventLoop
+        try await run { loop in
+            let source = TableSource(
+                devices: { [] }, page: { _, _ in eventLoop.makeFailedFuture(OperationError.contended) },
+                cluster: { cluster }, limits: loop.limits)
+            let control = WorkerControl(name: "bucket-conversion", unit: .bytes)
+            let walk = ContainerWalk(
+                control, eventLoop: eventLoop, workers: workers, interval: .hours(1), timestamps: loop.timestamps,
+                source: source)
+            guard let head = try await loop.replicas.read(bucket).head, let progress = ConversionProgress(of: head)
+            else { return }
+            try await loop.value(
+                of: walk.loop.future { try? await BucketConversion(walk, control, bucket, head, progress, bytes: 1 << 20).run() })
+        }
+    }
+
     func stop() async throws {
         for replicator in replicators { replicator.stop() }
         for log in logs { log.close() }

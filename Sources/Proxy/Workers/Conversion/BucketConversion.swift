@@ -21,6 +21,8 @@ final class BucketConversion {
     private var saved: (progress: ConversionProgress, at: NIODeadline)
 
     private static let fullDisks = "the disks are full"
+    private static let failingMoves = "one move after another fails"
+    private static let maxFailuresInARow = 16
     private static let pageSize = 1_000
     private static let width = 8
     private static let attempts = 3
@@ -56,11 +58,16 @@ final class BucketConversion {
             await loop.waitForCaches()
         }
         let hadMovedAll = progress.hasMovedAll
-        if !progress.hasSkipped || progress.problem == Self.fullDisks { progress.problem = "" }
+        if !progress.hasSkipped || [Self.fullDisks, Self.failingMoves].contains(where: progress.problem.hasPrefix) {
+            progress.problem = ""
+        }
         do {
             while progress.stage == .liveRecords || progress.stage == .keptRecords { try await convertPage() }
         } catch {
-            guard error.failure?.reason == .full else { throw error }
+            guard error.failure?.reason == .full else {
+                if failuresInARow >= Self.maxFailuresInARow { await saveProblem(error) }
+                throw error
+            }
             progress.problem = Self.fullDisks
             return try await save()
         }
@@ -153,8 +160,15 @@ final class BucketConversion {
             return
         }
         failuresInARow += 1
-        guard error.failure?.reason != .full, failuresInARow < 2 * Self.width else { throw error }
+        guard error.failure?.reason != .full, failuresInARow < Self.maxFailuresInARow else { throw error }
         control.note(error: "\(name): \(error.summary)")
+    }
+
+    /// The next run repeats the step that has failed, so its records do not count as skipped.
+    private func saveProblem(_ error: OperationError) async {
+        progress = saved.progress
+        progress.problem = "\(Self.failingMoves) (\(error.summary)). It keeps trying; run `ringfort doctor`"
+        try? await save()
     }
 
     private func label(of row: TableRow) -> String {

@@ -69,12 +69,11 @@ struct StatusUpdate {
             // A copy within this cluster sets the status of a version that no remote wants.
             status != nil || link.rules.rules(for: key).isEmpty
         else { return }
-        let (target, changed) = (try link.target(name), found.reply.timestamp)
-        let head = found.head.with(S3Item.replication, status?.stored)
+        let target = try link.target(name)
         do {
-            // The write stays in the tick of the last change. So a client's change meanwhile wins, and is queued.
-            try await link.loop.records.update(target, at: changed.next.next) {
-                $0.reply.timestamp == changed ? head : nil
+            // A client's change meanwhile wins, and is queued.
+            try await link.loop.records.updateInTick(of: found, at: target) {
+                $0.with(S3Item.replication, status?.stored)
             }
         } catch {
             throw ReplicationFailure(error)

@@ -233,7 +233,7 @@ final class PeerReplication {
     /// But a peer that was down for longer than a tombstone lasts may have sent the version again, which is then deleted.
     private func confirmDeletion(of id: VersionID, at deletion: Timestamp) async throws(ReplicationFailure) -> Bool {
         guard let version = try await peer.find(id) else { return true }
-        guard version.reply.dataTimestamp > deletion, let sender = version.origin?.bucket,
+        guard version.record.written > deletion, let sender = version.origin?.bucket,
             link.facts.sharesDeletes(of: peer.key, with: sender, among: [peer.bucket.remote.name: peer.bucket.remote])
         else { return false }
         let request = IncomingReplica(ReplicaDescription(sender: sender, id: id), allowed: [], sharesDeletes: true)
