@@ -23,6 +23,8 @@ package final class ProxyLoop: ReplicaLoop {
     var manifests = ManifestCache()
     /// See `BucketHistories`.
     var knownBuckets: [PathHash: KnownBucket] = [:]
+    /// Until when writes do without the head of a bucket that could not be read.
+    var unreadableBuckets: [PathHash: NIODeadline] = [:]
     /// `nil` in a process that cannot read foreign bases.
     package var foreignSources: (any ForeignSources)?
     var foreignCache = ForeignCache()

@@ -99,6 +99,27 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aHeadThatCannotBeReadIsNotAskedForByEachWrite() async throws {
+        let cluster = try await TestCluster()
+        let (_, view) = try await Self.prepare(cluster)
+        for node in cluster.nodes { node.fault = .refuses(.deadline) }
+        try await cluster.run { loop in
+            let target = cluster.target("o")
+            loop.knownBuckets = [:]
+            try await loop.histories.checkEpoch(of: target)
+            #expect(loop.unreadableBuckets[target.containerHash] != nil)
+            cluster.heal()
+            loop.unreadableBuckets[target.containerHash] = .distantFuture
+            try await loop.histories.checkEpoch(of: target)
+            #expect(loop.knownBuckets.isEmpty)
+            loop.unreadableBuckets[target.containerHash] = .distantPast
+            await #expect(throws: OperationError(StorageFailure.closed(fence: view.epoch))) {
+                try await loop.histories.checkEpoch(of: target)
+            }
+        }
+        try await cluster.stop()
+    }
+
     @Test func theFirstSnapshotWaitsUntilAProxyWithoutDevicesKnowsOfAnEpoch() async throws {
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)

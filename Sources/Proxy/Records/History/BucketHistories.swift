@@ -18,11 +18,22 @@ struct BucketHistories {
     /// own: a device that has missed the fence would take their write, however long after the snapshot.
     func checkEpoch(of target: ObjectTarget) async throws(OperationError) {
         guard !target.isEventual, KeptName.isFrozen(target.object), target.account != LeftSegments.account,
-            // The repair of a lost head writes too.
-            let bucket = try? await read(table(target.account, target.container), unless: { _ in true }),
-            let epoch = bucket.history?.epoch, epoch > target.history?.epoch ?? 0
+            let epoch = await epoch(of: table(target.account, target.container)), epoch > target.history?.epoch ?? 0
         else { return }
         throw OperationError(StorageFailure.closed(fence: epoch))
+    }
+
+    /// `nil` also if the head cannot be read, because the repair of a lost head writes too. Such a failure counts for a
+    /// lease, so that a listing that hangs does not add its timeout to each write.
+    private func epoch(of table: TableTarget) async -> UInt64? {
+        let now = loop.eventLoop.now
+        if let known = loop.knownBuckets[table.hash], now < known.expires { return known.history?.epoch }
+        if let retry = loop.unreadableBuckets[table.hash], now < retry { return nil }
+        do { return try await read(table).history?.epoch } catch {
+            if loop.unreadableBuckets.count >= Self.maxKnownBuckets { loop.unreadableBuckets = [:] }
+            loop.unreadableBuckets[table.hash] = loop.eventLoop.now + ContainerFactsCache.lifetime
+            return nil
+        }
     }
 
     /// The target for repeating a write that a device's fence has refused. Any other error is thrown again.
