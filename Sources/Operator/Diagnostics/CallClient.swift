@@ -25,6 +25,11 @@ package struct NodeHealth: StoredValue {
 
 /// Makes `NodeCall`s from the command line.
 package struct CallClient {
+    /// A node has received a call, and has let it time out or has rejected it.
+    package struct NoResponse: Interruption, CustomStringConvertible {
+        package let description: String
+    }
+
     private let client: NodeClient
     private let envelope: CallEnvelope
 
@@ -62,7 +67,11 @@ package struct CallClient {
     }
 
     private func open(_ reply: EventLoopFuture<StorageReply>, from name: String) throws -> CallResponse {
-        guard case .nodeCall(let sealed) = try reply.wait(),
+        let reply = try reply.wait()
+        if case .failed(let failure) = reply, ![.unreachable, .closing, .busy].contains(failure.reason) {
+            throw NoResponse(description: "\(name) does not respond")
+        }
+        guard case .nodeCall(let sealed) = reply,
             let response: CallResponse = envelope.open(Array(sealed.readableBytesView))
         else { return CallResponse(outage: "\(name) does not respond") }
         return response

@@ -12,6 +12,7 @@ package final class RuleWorker: @unchecked Sendable {
     /// A bucket with a rule has one of these among its metadata.
     package static let items = [S3Item.replication, S3Item.lifecycle, InventoryWorker.item, S3Item.logging]
 
+    /// Its outages are the buckets whose access logs are dropped.
     package let control = WorkerControl(name: "bucket-rules", unit: .objects)
     private let walk: ContainerWalk
     /// Of the users, when the last pass began.
@@ -63,17 +64,22 @@ package final class RuleWorker: @unchecked Sendable {
         walk.rest(bucket, until: head.logging == nil ? .max : Int64(clamping: now) + logCheckSeconds)
     }
 
-    /// Proxies deliver access logs, and have no worker that could report a `Deny`.
+    /// Proxies deliver access logs, and have no worker that could report those that they drop.
     private func checkLog(of bucket: TableTarget, _ head: TableHead) async {
         guard let logging = head.logging else { return }
         let loop = walk.loop
         if let denial = RuleDenials.denial(toLog: head, loop) { walk.note(denial, bucket) }
         let target = TableTarget(cluster: loop.cluster, account: logging.account, container: logging.bucket)
-        guard let state = try? await loop.replicas.read(target), state.isLive,
-            state.head?.verdict(onLog: logging, ofBucket: head.container, account: head.account) == .denied
-        else { return }
-        let text = "s3:PutObject in \(target.path) to logging.s3.amazonaws.com, which delivers access logs"
-        walk.note(RuleDenial(action: "PutObject", text: RuleDenial.prefix + text), bucket)
+        guard let state = try? await loop.replicas.read(target) else { return }
+        let verdict = state.head?.verdict(onLog: logging, ofBucket: head.container, account: head.account)
+        if state.isLive, verdict == .denied {
+            let text = "s3:PutObject in \(target.path) to logging.s3.amazonaws.com, which delivers access logs"
+            walk.note(RuleDenial(action: "PutObject", text: RuleDenial.prefix + text), bucket)
+        } else if !state.isLive || verdict != .allowed {
+            let reason = state.isLive ? "does not admit them" : "does not exist"
+            control.note(outageOf: bucket.path, reason: "\(target.path) \(reason)")
+            walk.rest(bucket, until: 0)
+        }
     }
 
     /// Records the authors' new denials and paths, which have to outlive them. Returns the error, if it fails.

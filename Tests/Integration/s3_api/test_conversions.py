@@ -261,6 +261,26 @@ class ConversionTests(SnapshotTestCase):
         self.assertEqual(self.shown("born-coded")["storage_policy"], "coded")
         self.assertIn("Policy-0, coded", self.refusal("bucket", "create", "other", "--storage-policy", "none"))
 
+    def test_doctor_reports_a_policy_that_is_raised_above_the_records(self):
+        def finding():
+            found = json.loads(self.command("doctor", "--json", check=False).stdout)["findings"]
+            return [each for each in found if each["check"] == "records-below-policy"]
+
+        for policy in ("records", "bodies"):
+            self.command("policy", "create", policy, "--replicas", 1)
+        self.command("bucket", "create", "raised", "--storage-policy", "records")
+        self.addCleanup(Bucket(self.s3, "raised").delete_bucket)
+        self.command("bucket", "set", "raised", "--storage-policy", "bodies", "--no-wait")
+        run_workers(self.store, "bucket-conversion")
+        self.assertEqual(finding(), [])
+        self.command("policy", "set", "bodies", "--replicas", 2, "--yes")
+        (found,) = eventually(finding, "doctor reports the bucket")
+        self.assertIn("AUTH_admin/raised", found["message"])
+        self.assertIn("`ringfort policy set records --replicas 2`", found["fix"])
+        self.command("policy", "set", "records", "--replicas", 2, "--yes")
+        eventually(lambda: not finding(), "the finding ends")
+        sync_replicas(self.store)
+
     def test_refusals_and_a_stalled_conversion(self):
         change = ("bucket", "set", self.name, "--storage-policy")
         self.assertIn("eventual consistency", self.refusal(*change, "loose"))

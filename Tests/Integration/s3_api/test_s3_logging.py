@@ -128,6 +128,19 @@ class LoggingTests(S3TestCase):
         self.allow(theirs.name, self.other_account)
         theirs.put_bucket_logging(BucketLoggingStatus=status)
 
+        def dropped():
+            ringfort("workers", "run", "bucket-rules", "--wait", "--data", self.store.data, check=False)
+            found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]
+            messages = [finding["message"] for finding in found if finding["check"] == "access-log-dropped"]
+            return "".join(message for message in messages if theirs.name in message)
+
+        self.assertEqual(dropped(), "")
+        # Only the ACL is left, as in a store that was upgraded.
+        self.logs.delete_bucket_policy()
+        self.assertIn(f"{self.logs.name} does not admit them", dropped())
+        self.allow(theirs.name, self.other_account)
+        self.assertEqual(dropped(), "")
+
     def test_a_deny_stops_the_log(self):
         def denials():
             found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]

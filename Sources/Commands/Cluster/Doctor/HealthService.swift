@@ -1,4 +1,5 @@
 import Alerts
+import ClusterMap
 package import Daemon
 import Diagnostics
 import Faults
@@ -87,12 +88,25 @@ package final class HealthService: Sendable {
                 for outcome in checks.filter({ freshness == .fresh || !$0.isSearch }).map({ $0.run(freshness) }) {
                     report.findings += outcome.findings + outcome.relayed
                 }
-                let skipped = Finding.note(
-                    "check-skipped", "This node has not reported on its workers and connections",
-                    fix: "Restart it if it runs version 1.0.")
-                report.findings.append(skipped.because(Finding.reason(error)))
+                let formats = (try? directory.storedMap())?.formats ?? .current
+                report.findings.append(finding(forSilenceOf: "This node", error, formats: formats))
                 return report
             }
         }
+    }
+
+    /// For a node that has not returned the results of its checks.
+    ///
+    /// - Parameter formats: of the cluster. Until its upgrade is finished, a node may run a release without checks.
+    static func finding(forSilenceOf node: String, _ error: any Error, formats: FormatLevel) -> Finding {
+        let message = "\(node) has not reported on its workers and connections"
+        let isStartingOrStopping = error.isInterruption && !(error is CallClient.NoResponse)
+        let finding: Finding =
+            if isStartingOrStopping || formats < .release1Point1 {
+                .note("check-skipped", message, fix: "It may be starting or stopping, or run version 1.0.")
+            } else {
+                .problem("check-failed", message, fix: "Read `journalctl -u ringfort` there, and restart the node.")
+            }
+        return finding.because(Finding.reason(error))
     }
 }

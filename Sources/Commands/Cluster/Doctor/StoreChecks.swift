@@ -50,6 +50,9 @@ package struct StoreChecks: Sendable {
         cluster("unknown-policies", every: .seconds(3600)) {
             try UnknownPolicies(map: $0.map, client: $0.client).findings(nodes: $0.nodes)
         },
+        cluster("converted-buckets", every: .seconds(3600)) {
+            try ConvertedBuckets.findings(map: $0.map, client: $0.client, nodes: $0.nodes)
+        },
         cluster("swift-policies", every: .seconds(3600)) {
             try PolicyGaps(map: $0.map, client: $0.client).findings(nodes: $0.nodes, users: $0.users(), data: $0.data)
         },
@@ -99,6 +102,9 @@ package struct StoreChecks: Sendable {
             HealthCheck("bucket-schedules", scope: .node, every: .zero) {
                 $0.findings = SnapshotHealth.findings(ofOwn: workers())
             },
+            HealthCheck("access-logs", scope: .node, every: .zero) {
+                $0.findings = DeniedRules.findings(ofOwn: workers())
+            },
             HealthCheck("web-identity", scope: .node, every: .zero) {
                 $0.findings = gateway.map(OutsideConnections.issuers) ?? []
             },
@@ -111,7 +117,7 @@ package struct StoreChecks: Sendable {
     package func ofCluster(through address: NodeFile) -> [HealthCheck] {
         let quick = HealthCheck("cluster", scope: .cluster, every: .zero) { outcome in
             let survey = try Survey(directory, identity, address, outcome.freshness)
-            outcome.relayed = try survey.askOtherNodes()
+            try survey.askOtherNodes(for: &outcome)
             for row in Self.rows where row.interval == .zero {
                 do { outcome.findings += try survey.placingAdvice(row.examine(survey)) } catch {
                     outcome.findings.append(HealthCheck.finding(for: error, of: row.name))

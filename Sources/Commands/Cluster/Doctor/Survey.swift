@@ -71,8 +71,8 @@ final class Survey {
 
     func users() throws -> UserFile { try directory.users(identity).load() }
 
-    /// Returns what the other nodes' own checks have found, and notes their data directories in `nodes`.
-    func askOtherNodes() throws -> [Finding] {
+    /// Adds what the other nodes' own checks have found, and notes their data directories in `nodes`.
+    func askOtherNodes(for outcome: inout HealthCheck.Outcome) throws {
         var views = try nodes
         defer { knownNodes = views }
         let asked = views.indices.filter { views[$0].node.id != own?.id && views[$0].standing != nil }
@@ -80,17 +80,17 @@ final class Survey {
         let replies = try calls.ask(
             all: asked.map { views[$0].node }, HealthService.nodeCall, freshness == .cached ? .recent : freshness)
         var seen: Set<String> = []
-        return zip(asked, replies).flatMap { index, reply -> [Finding] in
+        for (index, reply) in zip(asked, replies) {
             let name = views[index].node.name
-            guard let report = try? reply.get() else {
-                let skipped = Finding.note(
-                    "check-skipped", "Node \(name) has not reported its own checks.",
-                    fix: "It may be starting, or run version 1.0. Run `ringfort doctor` there.")
-                return [skipped.on(name)]
+            switch reply {
+            case .success(let report):
+                views[index].data = report.data
+                outcome.relayed += report.findings.filter { $0.node != nil || seen.insert($0.message).inserted }
+                    .map { $0.relayed(from: name) }
+            case .failure(let error):
+                let finding = HealthService.finding(forSilenceOf: "Node \(name)", error, formats: map.formats)
+                outcome.findings.append(finding.about([name]).on(name))
             }
-            views[index].data = report.data
-            return report.findings.filter { $0.node != nil || seen.insert($0.message).inserted }
-                .map { $0.relayed(from: name) }
         }
     }
 
