@@ -1,6 +1,7 @@
 """`bucket set --storage-policy` converts a bucket in place, and clients see no change."""
 # run.py: level=ci part=s3
 
+import contextlib
 import http.client
 import json
 import os
@@ -71,12 +72,28 @@ class ConversionTests(SnapshotTestCase):
         sync_replicas(self.store)
         return {(info := path.stat()).st_ino: info.st_size for path in self.store.data.glob("devices/*/blobs/*/*")}
 
+    def meter(self):
+        """A function that sums the files written from now on. Other tests' garbage goes, or stays as larger spares."""
+        sync_replicas(self.store)
+        earlier = set(self.store.data.glob("devices/*/blobs/*/*"))
+
+        def total():
+            sync_replicas(self.store)
+            sizes = {}
+            for path in set(self.store.data.glob("devices/*/blobs/*/*")) - earlier:
+                with contextlib.suppress(FileNotFoundError):
+                    info = path.stat()
+                    sizes[info.st_ino] = info.st_size
+            return sum(size for size in sizes.values() if size < 2 * SIZE)
+
+        return total
+
     def copies(self, key, bucket=None):
         found = json.loads(self.command("object", "where", f"AUTH_admin/{bucket or self.name}/{key}", "--json").stdout)
         return len(found.get("shared", []))
 
     def test_every_kind_of_record_moves_there_and_back(self):
-        earlier = sum(self.files().values())
+        stored = self.meter()
         self.put("null", os.urandom(SIZE))
         self.bucket.put_object_tagging(Key="null", Tagging=TAGS)
         self.put("kept", os.urandom(SIZE))
@@ -102,7 +119,7 @@ class ConversionTests(SnapshotTestCase):
 
         def assert_size(factor):
             def is_right():
-                return factor <= (sum(self.files().values()) - earlier) / bodies < factor + 0.05
+                return factor <= stored() / bodies < factor + 0.05
 
             eventually(is_right, f"the bodies take {factor} times their size")
 
@@ -222,6 +239,7 @@ class ConversionTests(SnapshotTestCase):
         self.assertEqual((self.copies("o", "given"), read(Bucket(self.s3, "given"), "o") == body), (2, True))
 
     def test_a_transition_leaves_nothing_and_stays_in_its_class(self):
+        stored = self.meter()
         self.put("whole", os.urandom(SIZE))
         upload = Upload(self.bucket, "parts")
         upload.send(1, os.urandom(SIZE))
@@ -230,16 +248,15 @@ class ConversionTests(SnapshotTestCase):
         def used():
             return self.client("HEAD", self.container).headers["X-Container-Bytes-Used"]
 
-        before, replicas = used(), self.files()
+        before = used()
         rule = {"Status": "Enabled", "Filter": {}, "Transitions": [{"Date": "2020-01-01", "StorageClass": "CODED"}]}
         self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
         run_workers(self.store, "lifecycle")
         self.assertEqual({row["StorageClass"] for row in self.bucket.list_objects_v2()["Contents"]}, {"CODED"})
         self.assertEqual(used(), before)
-        eventually(lambda: sum(replicas.values()) - sum(self.files().values()) == 3 * SIZE, "the replicas are freed")
-        fragments = self.files()
+        eventually(lambda: stored() == 3 * SIZE, "the replicas are freed")
         self.convert("pair")
-        self.assertEqual(self.files(), fragments)
+        self.assertEqual(stored(), 3 * SIZE)
 
     def test_a_transition_takes_the_records_out_of_the_earlier_class(self):
         def policy_of_part():
