@@ -68,6 +68,7 @@ extension UserFile.User {
         if let provider { lines.append(provider.text) }
         lines += makerLines
         if let site { lines.append(site.line) }
+        lines += siteEdits.map(\.line)
         return lines.reduce(key) { $0 + [UInt8(ascii: "\n")] + $1 }
     }
 
@@ -100,6 +101,8 @@ extension UserFile.User {
                 provider = read
             } else if let read = SiteMark(line) {
                 site = read
+            } else if let read = SiteEdit(line) {
+                siteEdits.append(read)
             } else if !read(makerLine: line) {
                 return false
             }

@@ -43,6 +43,8 @@ package struct UserFile: Sendable {
         /// See `setMaker(_:ofKey:)`.
         var makers: [[UInt8]: CredentialChain] = [:]
         var site: SiteMark?
+        /// Oldest first.
+        var siteEdits: [SiteEdit] = []
 
         package static let root = [UInt8(ascii: "/")]
 
@@ -291,6 +293,7 @@ package struct UserFile: Sendable {
     ) throws(Failure) {
         var user = user
         user.changed = time(now, of: user.qualifiedName)
+        if !isRemoved { user.siteEdits = siteEdits(writing: user) }
         if !keepsTokens { user.generation = try Self.generation() }
         let entry: UserEntry
         do { entry = try UserEntry(user, isRemoved: isRemoved, box: box) } catch { throw .cryptography(error) }

@@ -123,8 +123,8 @@ extension UserEntry {
     /// Bytes of plaintext, which hold a document of 512 bytes with a name of 64.
     private static let freeDenialBytes = 768
 
-    /// What counts against limits: the line without its first denials and the marks of disabled keys. So there is
-    /// always room to take rights away.
+    /// What counts against limits: the line without its first denials, the marks of disabled keys and its edits.
+    /// So there is always room to take rights away.
     var chargedBytes: Int {
         let fields = (line.lastIndex(of: UInt8(ascii: " ")) ?? 0) + 1
         var denials = 0
@@ -132,7 +132,8 @@ extension UserEntry {
             denials += policy.text.count + 1
         }
         let disabled = user.accessKeys.count(where: { !$0.isActive })
-        let free = min(denials, Self.freeDenialBytes) + disabled * " off".utf8.count
+        let edits = user.siteEdits.reduce(0) { $0 + $1.line.count + 1 }
+        let free = min(denials, Self.freeDenialBytes) + disabled * " off".utf8.count + edits
         // Decoded and encoded again, so that the rounding of base64 adds nothing.
         let sealed = (line.count - fields) * 3 / 4 - free
         return fields + (sealed * 4 + 2) / 3

@@ -8,6 +8,7 @@ package import StorageWire
 package final class ProxyLoop: ReplicaLoop {
     /// What operators have set; `nil` while all is as by default, so that most requests only test for that.
     package var settings: ProxySettings?
+    override var isLinked: Bool { settings?.siteTerms != nil }
     /// `Setting.swiftEnforcesPolicies`. It is apart from the others because every new cluster has it.
     package var swiftEnforcesPolicies = false
     /// See `RequiredEncryption`.

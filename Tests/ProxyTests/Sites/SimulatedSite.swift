@@ -59,9 +59,9 @@ final class SimulatedSite: SiteRows {
         contents.head.storedItem(Array(name.utf8)).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// As a client does: above the item that is there.
+    /// As a client does: see `Replicas.update`.
     func set(_ name: String, to value: String) {
-        let known = contents.head.metadata.first { $0.name == Array(name.utf8) }?.timestamp.ticks ?? 0
+        let known = contents.head.siteFloor.ticks
         contents.head.merge(
             TableHead.Item(
                 name: Array(name.utf8), value: Array(value.utf8), timestamp: Timestamp(ticks: max(now(), known + 1))))
@@ -122,10 +122,15 @@ final class SimulatedSite: SiteRows {
         return problems
     }
 
-    private struct Bucket: SiteItem {
+    private final class Bucket: SiteItem {
         let site: SimulatedSite
+        /// As it was read last.
+        private var head: TableHead
         let name = SimulatedSite.bucketName
         let remembersDeletion = false
+        var now: UInt64 { site.clock }
+
+        init(site: SimulatedSite) { (self.site, head) = (site, site.contents.head) }
 
         func title(_ record: SiteRecord) -> String { name }
 
@@ -134,7 +139,8 @@ final class SimulatedSite: SiteRows {
         }
 
         func read(_ record: SiteRecord, names: [[UInt8]]) -> SiteState {
-            SiteSettings.state(of: site.contents.head, isPresent: true, site.directory, now: 0)
+            head = site.contents.head
+            return SiteSettings.state(of: head, isPresent: true, site.directory, now: 0)
         }
 
         func fit(_ fields: SiteFields) -> SiteFit {
@@ -143,7 +149,7 @@ final class SimulatedSite: SiteRows {
 
         func write(_ write: SiteWrite, over state: SiteState) throws {
             let items = try SiteSettings.items(of: write, over: state, in: site.contents.head, site.directory, now: 0)
-            let time = Timestamp(ticks: UInt64(state.time + write.attempt))
+            let time = head.timeOfSiteWrite(attempt: write.attempt)
             try site.interrupt()
             // A replica refuses a write that is not above the items that it changes.
             let present = site.contents.head.metadata

@@ -89,6 +89,26 @@ import Testing
         #expect(west.setting("s3-tags") == "a=3")
     }
 
+    @Test func aRestoredSiteRevokesWhatItHadNotSentAtItsBackup() async throws {
+        try addAnn(at: east)
+        try await east.settle(with: west)
+        var now = east.now()
+        let revoked = try east.users.addAccessKey(account: account, name: ann, now: now).id
+        east.set("X-Container-Read", to: "bob")
+        let backup = east.contents
+        now = east.now()
+        let kept = try east.users.addAccessKey(account: account, name: ann, now: now).id
+        try await east.settle(with: west)
+        east.contents = backup
+        try east.users.removeAccessKey(revoked, account: account, name: ann, now: east.now())
+        east.set("X-Container-Read", to: "")
+        try await east.settle(with: west)
+        for site in [east, west] {
+            #expect(site.users.signer(revoked) == nil && site.users.signer(kept) != nil)
+            #expect(site.setting("X-Container-Read") == nil)
+        }
+    }
+
     @Test func namesakesStayApartUntilOneIsDeleted() async throws {
         for site in [east, west] { try addAnn(at: site) }
         let keys = try [east, west].map { site in

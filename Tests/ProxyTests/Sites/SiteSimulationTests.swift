@@ -104,7 +104,6 @@ import Testing
                 let index = held[pick(held.count)]
                 events.append("\(side) revokes \(grants[index].title)")
                 try grants[index].revoke(site)
-                noteEdit(of: grants[index].user, at: side)
                 // A user's grants go with them.
                 for lost in held where !grants[lost].holds(site) {
                     grants[lost].revokedAt.insert(side)
@@ -129,7 +128,6 @@ import Testing
 
         private func change(_ user: UserFile.User, choice: Int, name: [UInt8], at side: Int) throws {
             let (site, account) = (sites[side], account)
-            noteEdit(of: user.id, at: side)
             // Before the link has marked a user, another name makes them another user.
             let isMarked = SharedEntry(user, in: site.users)?.state(in: site.users).token != nil
             if choice == 6, isMarked, !isExchanging {
@@ -186,12 +184,6 @@ import Testing
                     title: "reader \(reader)", user: nil, holds: { list($0).contains(reader) },
                     revoke: { $0.set(Self.readers, to: list($0).filter { $0 != reader }.joined(separator: ",")) },
                     mustLast: false, newAt: side))
-        }
-
-        /// A user who is edited at a restored site keeps only what both sites give them.
-        private func noteEdit(of user: [UInt8]?, at side: Int) {
-            guard restored == side else { return }
-            for index in grants.indices where grants[index].user == user { grants[index].mustLast = false }
         }
 
         // MARK: Faults
@@ -267,10 +259,13 @@ import Testing
         }
     }
 
+    /// Seeds in which a revoked grant has returned.
+    private static let regressions: [UInt64] = [335, 349, 427, 576, 621, 778, 1046, 1188, 1233, 1275, 1288, 1348, 1361]
+
     @Test func sitesConvergeAndNoRevokedGrantReturns() async throws {
         let seeds = ProcessInfo.processInfo.environment["RINGFORT_SITE_SEEDS"].flatMap { UInt64($0) } ?? 25
         var revocations = 0
-        for seed in 1...seeds {
+        for seed in Self.regressions.filter({ $0 > seeds }) + (1...seeds) {
             let run = try Run(seed: seed)
             do { try await run.run() } catch {
                 Issue.record("seed \(seed): \(error), after\n\(run.events.joined(separator: "\n"))")

@@ -93,7 +93,7 @@ package struct SharedEntry: Hashable, Sendable {
         return candidates.compactMap { $0 }.filter { SharedEntry($0, in: file) == self }.max { $0.changed < $1.changed }
     }
 
-    private func fields(of user: UserFile.User) -> SiteFields { kind == .mark ? ["mark": user.key] : user.siteFields }
+    func fields(of user: UserFile.User) -> SiteFields { kind == .mark ? ["mark": user.key] : user.siteFields }
 
     /// - Parameters:
     ///   - record: tells its tombstone from that of a namesake.
@@ -102,6 +102,7 @@ package struct SharedEntry: Hashable, Sendable {
         guard let user = find(in: file) else { return absence(in: file, record, names) }
         var state = SiteState(fields(of: user))
         state.token = user.site?.token
+        state.edits = user.siteEdits
         state.carriesToken = !isRevokedID
         state.stamp = Int(user.changed)
         state.time = state.stamp
@@ -204,6 +205,10 @@ package struct SharedEntry: Hashable, Sendable {
     {
         let present = find(in: file)
         guard present.map({ Int($0.changed) }) == (state.fields == nil ? nil : state.stamp) else { return false }
+        // It may have arrived from another node, and been deleted, since it was read.
+        var record = SiteRecord()
+        record.registers = (write.fields ?? [:]).mapValues { SiteRecord.Register(value: $0) }
+        guard present != nil || !absence(in: file, record, []).isFinal else { return false }
         let changed = write.stamp.map { UInt64(clamping: $0 + write.attempt) }
         return try store(write.fields, token: write.token, changed: changed, in: &file, now: now)
     }
@@ -235,10 +240,11 @@ package struct SharedEntry: Hashable, Sendable {
         let keepsTokens = present?.key == user.key && present?.roles == user.roles
         user.changed = file.time(max(now, changed ?? 0), of: user.qualifiedName)
         // This node may only be lagging, and a client's later change on another must win.
-        if let changed, isSameName || present == nil && file.entries[user.qualifiedName] == nil {
+        if let changed, isSameName || changed > file.entries[user.qualifiedName]?.user.changed ?? 0 {
             let freed = file.freed[UserFile.bucket(of: user.qualifiedName)]
             user.changed = max(changed, freed.flatMap { $0.keeps(user.qualifiedName) ? nil : $0.horizon } ?? 0)
         }
+        user.siteEdits = changed == nil ? file.siteEdits(writing: user) : []
         try file.putChecked(user, keepsTokens: keepsTokens)
         // Disabling ends tokens and sessions for good, and those are each site's own.
         if kind == .mark, !keepsTokens,

@@ -17,6 +17,8 @@ package struct SiteState: Sendable {
     package var isFinal = false
     /// Of its last change, in 10-microsecond ticks since 1970.
     package var time = 0
+    /// Since the link wrote it, oldest first. Unless `isOrdered`, only the last of each field.
+    package var edits: [SiteEdit] = []
 
     package init(_ fields: SiteFields?) { self.fields = fields }
 
@@ -31,7 +33,7 @@ package struct SiteWrite: Sendable {
     package let token: String?
     /// The fields that have a newer register than the present state, even if the value is the same.
     package let changed: Set<String>
-    /// The highest stamp that it has had here; `nil` if it is new.
+    /// The highest stamp that it has had here, or else the time of the first attempt. `nil` for a deletion.
     package let stamp: Int?
     /// From 1. Dated so many ticks after the present state, the write beats earlier attempts and no client's change.
     package let attempt: Int
@@ -52,6 +54,8 @@ package struct SiteRow: Codable, Equatable, Sendable {
         var registers: [String: SiteRecord.Register]
         /// The digest of each field.
         var shown: [String: Int]
+        /// The digest of its last edit, which every later state has too.
+        var lastEdit: Int?
 
         var isAbsent: Bool { shown[SiteRecord.presence] == nil }
     }
@@ -60,11 +64,17 @@ package struct SiteRow: Codable, Equatable, Sendable {
     /// Newest first. An older one is for a change that a client has made just before the link's write.
     private var bases: [Base] = []
     private var attempts = 0
+    /// When its creation here was first attempted. Nodes that each dated it themselves could outdate a client's change.
+    private var firstAttempt: Int?
+    /// The digests of the edits that the record has, newest first.
+    private var knownEdits: [Int] = []
     /// The last names that it has had here, newest first. Its tombstone has one of them.
     package private(set) var names: [[UInt8]] = []
 
     /// Below `UserFile.siteStep`.
     private static let maxAttempts = 1000
+    /// Besides those of the present state. One that is forgotten and comes back with a backup counts as concurrent.
+    private static let maxKnownEdits = 128
 
     package init() {}
 
@@ -75,19 +85,53 @@ package struct SiteRow: Codable, Equatable, Sendable {
         guard var fields = state.fields else { return absorbAbsence(state, resolve) }
         if let name = fields["name"] { names = [name] + names.filter { $0 != name }.prefix(3) }
         fields[SiteRecord.presence] = []
-        guard let index = baseIndex(of: state) else { return absorbUnknown(state, fields, resolve) }
+        let digests = state.edits.map(\.digest)
+        var edited: [String: Int] = [:]
+        for (edit, digest) in zip(state.edits, digests) where !knownEdits.contains(digest) {
+            edited[edit.field] = edit.time
+        }
+        if !edited.isEmpty {
+            knownEdits = digests.reversed() + knownEdits.filter { !digests.contains($0) }.prefix(Self.maxKnownEdits)
+        }
+        let index = baseIndex(of: state)
+        if let index, follows(state, bases[index]) {
+            return absorbChanges(state, fields, edited, since: index, resolve)
+        }
+        // Nobody knows what these edits have replaced, so they conflict with all else.
+        var found = SiteRecord()
+        for (field, time) in edited { found.registers[field] = .init(fields[field], replacing: nil, at: time) }
+        let isOld = state.isOrdered && bases.contains { $0.isConfirmed && $0.stamp >= state.stamp }
+        guard index == nil, !isOld else { return record.merge(found, resolve) }
+        absorbUnknown(state, fields, edited: found, resolve)
+    }
+
+    /// False for the same state, for that of a lagging node, and for a backup, also if it has been edited since.
+    private func follows(_ state: SiteState, _ base: Base) -> Bool {
+        guard state.isOrdered else { return true }
+        guard state.stamp > base.stamp else { return false }
+        guard let last = base.lastEdit, state.token == base.token, state.birth <= base.stamp else { return true }
+        return state.edits.count >= SiteEdit.limit || state.edits.contains { $0.digest == last }
+    }
+
+    /// - Parameter edited: the time of each field's last edit, if the record lacks it.
+    private mutating func absorbChanges(
+        _ state: SiteState, _ fields: SiteFields, _ edited: [String: Int], since index: Int,
+        _ resolve: SiteRecord.Resolver
+    ) {
         var base = bases[index]
-        guard state.stamp > base.stamp || !state.isOrdered else { return }
         let shown = Self.digests(of: fields)
-        for field in Set(shown.keys).union(base.shown.keys) where shown[field] != base.shown[field] {
-            var register = SiteRecord.Register(fields[field], replacing: base.registers[field], at: state.time)
+        for field in Set(shown.keys).union(base.shown.keys).union(edited.keys)
+        where shown[field] != base.shown[field] || edited[field] != nil {
+            var register = SiteRecord.Register(
+                fields[field], replacing: base.registers[field], at: edited[field] ?? state.time)
             record.merge(register, as: field, resolve)
             register.value = nil
             base.registers[field] = register
         }
         if index == 0 { attempts = 0 }
         bases[index] = Base(
-            token: state.token, stamp: state.stamp, isConfirmed: true, registers: base.registers, shown: shown)
+            token: state.token, stamp: state.stamp, isConfirmed: true, registers: base.registers, shown: shown,
+            lastEdit: state.edits.last?.digest)
     }
 
     private func baseIndex(of state: SiteState) -> Int? {
@@ -98,14 +142,15 @@ package struct SiteRow: Codable, Equatable, Sendable {
         return bases.firstIndex { !$0.isAbsent && $0.token == state.token }
     }
 
-    /// For what is new, or comes from a backup. Nobody knows what it has replaced, so it conflicts with all else.
-    private mutating func absorbUnknown(_ state: SiteState, _ fields: SiteFields, _ resolve: SiteRecord.Resolver) {
-        if state.isOrdered, bases.contains(where: { $0.isConfirmed && $0.stamp >= state.stamp }) { return }
+    /// For what is new, or comes from a backup. What the link has written yields, and the rest conflicts with all else.
+    private mutating func absorbUnknown(
+        _ state: SiteState, _ fields: SiteFields, edited: SiteRecord, _ resolve: SiteRecord.Resolver
+    ) {
         var found = SiteRecord()
-        if state.isClean {
+        if state.isClean || state.token != nil && 1..<SiteEdit.limit ~= state.edits.count {
             found.registers = fields.mapValues { SiteRecord.Register(value: $0) }
         } else {
-            // An edited backup does not say which of the missing fields were removed.
+            // Without its edits, a backup does not say which of the missing fields were removed.
             let missing = state.token == nil ? [] : Array((record.fields ?? [:]).keys)
             for field in Array(fields.keys) + missing {
                 if let known = record.registers[field], known.value == fields[field] {
@@ -116,10 +161,11 @@ package struct SiteRow: Codable, Equatable, Sendable {
                 }
             }
         }
+        found.registers.merge(edited.registers) { _, edit in edit }
         record.merge(found, resolve)
         let base = Base(
             token: state.token, stamp: state.stamp, isConfirmed: true, registers: Self.stripped(found),
-            shown: Self.digests(of: fields))
+            shown: Self.digests(of: fields), lastEdit: state.edits.last?.digest)
         bases = [base] + bases.prefix(2)
     }
 
@@ -154,12 +200,15 @@ package struct SiteRow: Codable, Equatable, Sendable {
 
     /// Returns what has to be written, after this row has been stored.
     ///
-    /// - Parameter fields: the record's, as far as this site can have them; `nil` if it is deleted.
-    package mutating func plan(_ fields: SiteFields?, over state: SiteState) -> SiteWrite? {
+    /// - Parameters:
+    ///   - fields: the record's, as far as this site can have them; `nil` if it is deleted.
+    ///   - now: in 10-microsecond ticks since 1970.
+    package mutating func plan(_ fields: SiteFields?, over state: SiteState, now: Int) -> SiteWrite? {
         let present = state.fields == nil ? nil : baseIndex(of: state).map { bases[$0] }
         let stamps = bases.filter { $0.isConfirmed && !$0.isAbsent }.map(\.stamp)
         guard var shown = fields else {
             guard record.isDeleted else { return nil }
+            firstAttempt = nil
             bases = [absence(at: max(state.stamp, bases.first?.stamp ?? 0))] + [present].compactMap { $0 }
             return state.fields == nil ? nil : SiteWrite(fields: nil, token: nil, changed: [], stamp: nil, attempt: 1)
         }
@@ -175,9 +224,11 @@ package struct SiteRow: Codable, Equatable, Sendable {
         guard !isDone else { return nil }
         attempts = min(attempts + 1, Self.maxAttempts)
         let changed = record.registers.filter { present?.registers[$0.key]?.id != $0.value.id }.keys
+        let stamp = (stamps + (state.fields == nil ? [] : [state.stamp])).max()
+        if stamp == nil, firstAttempt == nil { firstAttempt = max(now, state.stamp) }
         return SiteWrite(
             fields: fields, token: token, changed: Set(changed).subtracting([SiteRecord.presence]),
-            stamp: (stamps + (state.fields == nil ? [] : [state.stamp])).max(), attempt: attempts)
+            stamp: stamp ?? firstAttempt, attempt: attempts)
     }
 
     private static func digests(of fields: SiteFields) -> [String: Int] { fields.mapValues { SiteRecord.digest([$0]) } }

@@ -32,6 +32,9 @@ package class ReplicaLoop {
     private final let slowReads: DeadlineWatch
     private final var containerHashes = ContainerHashes()
 
+    /// Whether this site is linked to another.
+    var isLinked: Bool { false }
+
     init(
         on eventLoop: any EventLoop, cluster: Cluster, timestamps: TimestampSource, workers: WorkerPool,
         limits: StoreLimits

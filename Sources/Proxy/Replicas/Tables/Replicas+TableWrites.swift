@@ -54,6 +54,11 @@ extension Replicas {
         _ table: TableTarget, creates: Bool, policy: UInt8, metadata: [ObjectHead.Header],
         at timestamp: Timestamp? = nil, above known: Timestamp
     ) async throws(OperationError) -> (change: TableChange, isNewSomewhere: Bool) {
+        var known = known
+        if timestamp == nil, !metadata.isEmpty, loop.isLinked {
+            let state = try await read(table)
+            if state.isLive, let head = state.head { known = max(known, head.siteFloor) }
+        }
         // A replica that has created the table in one round only changes it in the next.
         var creators: Set<Int> = []
         let result = await write(to: table, at: timestamp, above: known) { reply, index in

@@ -64,6 +64,8 @@ final class SiteBucket: SiteItem {
         head ?? TableHead(account: table.account, container: table.container, policy: 0, created: .never, put: .never)
     }
 
+    var now: UInt64 { loop.timestamps.wallTicks() }
+
     func title(_ record: SiteRecord) -> String {
         isAccount ? "account \(String(decoding: table.account, as: UTF8.self))" : "bucket \(table.path)"
     }
@@ -107,8 +109,7 @@ final class SiteBucket: SiteItem {
     func write(_ write: SiteWrite, over state: SiteState) async throws {
         let items = try SiteSettings.items(of: write, over: state, in: headOrBlank, users, now: seconds)
         guard let head else { return try await create(with: items) }
-        let time = Timestamp(ticks: SiteSettings.lastChange(of: head).ticks + UInt64(write.attempt))
-        try await loop.replicas.update(table, metadata: items, at: time)
+        try await loop.replicas.update(table, metadata: items, at: head.timeOfSiteWrite(attempt: write.attempt))
     }
 
     /// The bucket has all its settings from the first moment.

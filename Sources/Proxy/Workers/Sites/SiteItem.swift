@@ -9,6 +9,8 @@ protocol SiteItem {
     var name: String { get }
     /// Whether its row stays after its deletion, so that no restored site brings it back.
     var remembersDeletion: Bool { get }
+    /// In 10-microsecond ticks since 1970.
+    var now: UInt64 { get }
 
     /// For people.
     func title(_ record: SiteRecord) -> String
@@ -55,7 +57,7 @@ extension SiteRows {
             if let incoming { row.record.merge(incoming, item.resolve) }
             var fit: SiteFit = (nil, nil)
             if let fields = row.record.fields { fit = try await item.fit(fields) }
-            let write = row.plan(fit.fields, over: state)
+            let write = row.plan(fit.fields, over: state, now: Int(clamping: item.now))
             let outcome = SiteOutcome(record: row.record, isPresent: state.fields != nil, problem: fit.problem)
             let isWorthless =
                 row.record.fields == nil && state.fields == nil && !(row.record.isDeleted && item.remembersDeletion)
@@ -79,7 +81,6 @@ struct SiteUser: SiteItem {
     let edit: (@escaping Edit) async throws -> Void
     /// Whether the record of a group or a policy says that it is deleted.
     let isDeleted: (SharedEntry) async throws -> Bool
-    /// In 10-microsecond ticks since 1970.
     let now: UInt64
 
     var name: String { entry.name }

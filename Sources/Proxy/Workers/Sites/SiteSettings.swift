@@ -43,7 +43,7 @@ enum SiteSettings {
         if !head.container.isEmpty { state.stamp = Int(clamping: (head.isRetired ? head.put : head.deleted).ticks) }
         state.isCertain = true
         state.isOrdered = false
-        state.time = Int(clamping: lastChange(of: head).ticks)
+        state.time = Int(clamping: head.lastSettingsChange.ticks)
         guard isPresent else { return state }
         var fields: SiteFields = [:]
         for item in head.metadata where !item.value.isEmpty && isShared(item.name) {
@@ -57,6 +57,10 @@ enum SiteSettings {
             }
         }
         state.fields = fields
+        // Clients' changes are dated after the link's last write.
+        let written = head.metadata.first { $0.name == S3Item.siteToken }?.timestamp ?? .never
+        state.edits = head.metadata.filter { $0.timestamp > written && isShared($0.name) }
+            .map { SiteEdit(field: field($0.name), time: Int(clamping: $0.timestamp.ticks)) }
         state.token = head.storedItem(S3Item.siteToken).map { String(decoding: $0, as: UTF8.self) }
         return state
     }
@@ -66,10 +70,6 @@ enum SiteSettings {
         let items = head.metadata.filter { !$0.value.isEmpty && isShared($0.name) }
         let sorted = items.sorted { $0.name.lexicographicallyPrecedes($1.name) }
         return Array("\(SiteRecord.digest(sorted.flatMap { [$0.name, $0.value] }))".utf8)
-    }
-
-    static func lastChange(of head: TableHead) -> Timestamp {
-        head.metadata.reduce(max(head.put, head.deleted)) { max($0, $1.timestamp) }
     }
 
     // MARK: Writing
