@@ -89,5 +89,7 @@ class SiteLinkTests(unittest.TestCase):
         eventually(lambda: has(east.s3, "meanwhile", "o") and listing(photos) == listing(copy), "the sites converge")
         self.assertEqual(photos.get_object(Key="old")["Body"].read(), b"during the outage")
         self.assertEqual([is_known(key_client(site, leaked)) for site in (east, west)], [False, False])
+        for iam in (east_iam, west_iam):
+            self.assertEqual(error_of(iam.update_user, UserName="app", NewUserName="other"), "InvalidInput")
         for site in (east, west):
             self.assertNotIn(key["SecretAccessKey"], site.tail(100_000))

@@ -24,6 +24,10 @@ enum IAMPrincipals {
         let (kind, path) = (old.kind, permit.form.optional("NewPath"))
         let name = permit.form.optional(kind == .group ? "NewGroupName" : "NewUserName") ?? old.shortName
         try permit.caller.require(on: kind.arn(old.account, path: path ?? old.path, name: name))
+        // Entries are merged by name, so a renaming could undo a revocation that the other site makes meanwhile.
+        guard name == old.shortName || permit.users.siteHorizon == nil else {
+            throw IAMError.invalidInput("A \(kind.rawValue) cannot be renamed while the site is linked to another.")
+        }
         try await permit.edit { users, now throws(UserFile.Failure) in
             guard users.principal(kind, name, of: old.account)?.name ?? old.name == old.name else { throw .userExists }
             if let path { try users.setPath(path, account: old.account, name: old.name, now: now) }
