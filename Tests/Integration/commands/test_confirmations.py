@@ -14,7 +14,7 @@ FOREIGN = {"mc"}
 # All other commands without --yes, by group. They destroy nothing, or only a setting that can be entered again, or only
 # the file or object that they are told to overwrite.
 REVERSIBLE = {
-    "": "access bench cat cp doctor du join launch login logout ls minio mv proxy share stat storage up",
+    "": "access bench cat cp doctor du join launch login logout ls minio mv proxy share stat storage up usage",
     "alert": "create delete test",
     "audit": "search",
     "backup": "create key",
@@ -46,6 +46,7 @@ REVERSIBLE = {
     "server backup": "attach create detach forget import protect restore unprotect",
     "server snapshot": "attach create detach restore",
     "settings": "set unset",
+    "site": "link token",
     "token": "create",
     "user": "create disable enable set-key",
     "user policy": "set",

@@ -135,6 +135,7 @@ class HowToTests(unittest.TestCase):
         self.assertRegex(printed, r"PutObject +success +contracts/lease.txt")
         self.assertIn("Nothing was removed or altered.", printed)
         self.assertIn("by owner of the account", self.follow("access-report.md"))
+        self.assertIn("reports", self.follow("usage.md"))
 
     def test_credentials(self):
         self.start_and_sign_in()
