@@ -143,7 +143,9 @@ private struct View {
     func whyNeeded(_ quorums: [RingQuorum]) -> String? {
         let others = reached.filter { $0.key != id && $0.value.phase == .serving && !unreached.contains($0.key) }
         guard !otherGateways.isEmpty else { return "No other node serves clients." }
-        guard keepsControlMajority(with: Set(others.keys)) else { return "The control nodes would lose their majority." }
+        guard keepsControlMajority(with: Set(others.keys)) else {
+            return "The control nodes would lose their majority."
+        }
         // A node with older rings does not know yet which partitions it lacks.
         let current = others.values.filter { map.previous == nil || $0.ringsVersion == map.version }
         let inSync = Set(current.flatMap(\.inSync))

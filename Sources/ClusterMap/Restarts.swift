@@ -18,7 +18,9 @@ package struct Restarts {
                 (subject: map.policies[index].name, message: "Policy \(map.policies[index].name): \($0)")
             }
         }
-        let listings = [map.builders.account, map.builders.container].flatMap { nodesWithoutQuorum(in: $0.ring(), for: nil) }
+        let listings = [map.builders.account, map.builders.container].flatMap {
+            nodesWithoutQuorum(in: $0.ring(), for: nil)
+        }
         guard let names = names(of: Set(listings), only: node) else { return ofPolicies }
         let message = "Listings: While \(names) is down, requests will fail, because it has too many of their replicas."
         return ofPolicies + [(subject: "listings", message: message)]

@@ -191,10 +191,14 @@ struct ReadinessTests {
     @Test(arguments: [(1, "2+1"), (2, "2+1"), (2, "4+2"), (2, "3+2"), (2, "2+2"), (4, "4+2"), (4, "8+4"), (4, "8+2")])
     func theLayoutsWarningAgreesWithReadiness(disks: Int, code: String) throws {
         let cluster = try Cluster(disks: disks, erasure: code)
-        for node in ["a", "b", "c"] { #expect(cluster[node].isStoppable == Restarts(cluster.map).outages(of: node).isEmpty) }
+        for node in ["a", "b", "c"] {
+            #expect(cluster[node].isStoppable == Restarts(cluster.map).outages(of: node).isEmpty)
+        }
     }
 
-    @Test(arguments: [("abc", 1, nil), ("abc", 2, "3+2"), ("abc", 4, "4+2"), ("abcd", 1, "2+2"), ("ab", 4, nil), ("abcde", 3, "8+2")])
+    @Test(arguments: [
+        ("abc", 1, nil), ("abc", 2, "3+2"), ("abc", 4, "4+2"), ("abcd", 1, "2+2"), ("ab", 4, nil), ("abcde", 3, "8+2"),
+    ])
     func aProposedCodeLetsEveryNodeStop(names: String, disks: Int, code: String?) throws {
         #expect(try Restarts(Cluster(names, disks: disks).map).fittingCode()?.description == code)
         if let code { #expect(try Cluster(names, disks: disks, erasure: code).stoppable == names) }

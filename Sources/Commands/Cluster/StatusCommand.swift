@@ -132,6 +132,7 @@ private struct StatusReport {
             "devices": devices, "capacity": capacity.json, "healthy": problems.isEmpty, "problems": problems,
             "notes": findings.filter { !$0.isProblem }, "warnings": warnings,
         ])
-        return value.with(health.readinessMembers).merging(JSONValue(omittingNil: ["linked_site": SiteHealth.url(in: map)]))
+        return value.with(health.readinessMembers).merging(
+            JSONValue(omittingNil: ["linked_site": SiteHealth.url(in: map)]))
     }
 }

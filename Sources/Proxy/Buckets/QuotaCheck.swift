@@ -124,7 +124,9 @@ package final class QuotaCheck {
                 state = try await loop.replicas.recount(table, state, waits: true)
             }
             container = (state.bytes, state.count)
-            if state.bytes > 0, quotas.container.lacksBytes(for: wanted, with: Quota.total([container, commit?.ahead ?? (0, 0)])) {
+            if state.bytes > 0,
+                quotas.container.lacksBytes(for: wanted, with: Quota.total([container, commit?.ahead ?? (0, 0)]))
+            {
                 let recent = commits.recent(in: bucket.hash, now: loop.eventLoop.now).bytes
                 container.bytes = await QuotaLeftovers.counted(in: table, state, recent: recent, loop)
             }
@@ -178,7 +180,9 @@ package final class QuotaCheck {
         guard let account else { return Quotas.Usage(container: container) }
         func used(in isCounted: (_ policy: UInt8) -> Bool) -> Quota.Usage {
             func sums(_ state: TableState) -> [Quota.Usage] {
-                state.sums.filter { isCounted($0.policy) }.map { (max(0, $0.bytes - leftovers[$0.policy, default: 0]), $0.count) }
+                state.sums.filter { isCounted($0.policy) }.map {
+                    (max(0, $0.bytes - leftovers[$0.policy, default: 0]), $0.count)
+                }
             }
             let own = Quota.total(sums(account.first) + committed.filter { isCounted($0.key) }.values)
             let reported = Quota.total(sums(account.latest))

@@ -189,7 +189,9 @@ class ClientTests(ErasureTestCase):
         command("quota", "set", "bucket", "admin/limited", "--size", "1000")
         eventually(lambda: refusal(401) == "EntityTooLarge", "the quota binds")
         self.assertIsNone(refusal(400))
-        self.assertEqual(ringfort_json("quota", "show", "bucket", "admin/limited", "--data", self.store.data)["bytes"], 600)
+        self.assertEqual(
+            ringfort_json("quota", "show", "bucket", "admin/limited", "--data", self.store.data)["bytes"], 600
+        )
         bucket.delete_object(Key="replaced")
         bucket.delete_bucket()
 
