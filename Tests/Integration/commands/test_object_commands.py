@@ -26,6 +26,9 @@ def fetch(url):
 
 
 class AnyEndpoint:
+    # What `bucket show` prints only for this kind of endpoint.
+    own_fields = {}
+
     def keys(self, *arguments):
         return [row["key"] for row in self.json("ls", *arguments)]
 
@@ -182,7 +185,7 @@ class AnyEndpoint:
         self.assertEqual(self.json("bucket", "set", name, "--lock", "on")["lock"], {"mode": "governance", "days": 2})
         self.command("bucket", "set", name, "--lock", "on", "--retention", "none")
         shown = self.json("bucket", "set", name, "--lifecycle", "none", "--policy", "none")
-        self.assertEqual(shown, {"name": name, "versioning": "on", "public": False, "lock": {}})
+        self.assertEqual(shown, {"name": name, "versioning": "on", "public": False, "lock": {}} | self.own_fields)
 
     def test_a_file_of_rules_is_refused_with_the_cause(self):
         self.write({"broken": b'{\n  "Rules": [,]\n}', "latin": '{"Rules": [{"ID": "é"}]}'.encode("latin-1")})
@@ -291,7 +294,8 @@ class AnyEndpoint:
     def test_create_and_delete_buckets(self):
         name = self.name + "-2"
         self.command("bucket", "create", f"s3://{name}", "--versioning", "on")
-        self.assertEqual(self.json("bucket", "show", name), {"name": name, "versioning": "on", "public": False})
+        expected = {"name": name, "versioning": "on", "public": False} | self.own_fields
+        self.assertEqual(self.json("bucket", "show", name), expected)
         self.refused("already exists", "bucket", "create", name)
         self.refused("InvalidBucketName", "bucket", "create", "No Good")
         self.command("bucket", "delete", name)
@@ -314,6 +318,8 @@ class AnyEndpoint:
 
 
 class RingfortTests(AnyEndpoint, CommandTestCase):
+    own_fields = {"storage_policy": "Policy-0"}
+
     def test_quotas(self):
         change = ("bucket", "set", self.name, "--data", self.store.data)
         self.refused("S3 has no quotas", "bucket", "set", self.name, "--quota", "1KiB", "--versioning", "on")
