@@ -19,6 +19,8 @@ struct ShowUsage: AdminRequest {
     private static let countingTimeout = TimeAmount.minutes(2)
     private static let bucketsPerProgress = 10_000
     private static let maxSuggestions = 5
+    /// It holds volumes and images, and belongs to no user or project.
+    private static let ownAccount = ".ringfort"
 
     func run(on node: AdminNode) throws -> AdminReport {
         guard bucket == nil || account == nil, bucket != "", account != "" else {
@@ -30,7 +32,7 @@ struct ShowUsage: AdminRequest {
             directory: directory, logger: Logger(label: "usage") { _ in SwiftLogNoOpLogHandler() })
         defer { proxy.close() }
         if let bucket { return UsageText(try measure(bucket: bucket, on: node, proxy), of: .bucket).report }
-        let name = try account.map { try LimitSubject(store: node.store, kind: .account, name: $0).place().account }
+        let name = try account.map { try locate(.account, $0, on: node).account }
         return UsageText(try measure(account: name, on: node, proxy), of: name == nil ? .store : .account).report
     }
 
@@ -55,8 +57,19 @@ struct ShowUsage: AdminRequest {
         }
     }
 
+    private func locate(_ kind: LimitSubject.Kind, _ name: String, on node: AdminNode) throws
+        -> (account: [UInt8], bucket: [UInt8]?)
+    {
+        let own = Array(Self.ownAccount.utf8)
+        if kind == .account, name == Self.ownAccount { return (own, nil) }
+        if kind == .bucket, name.hasPrefix(Self.ownAccount + "/") {
+            return (own, Array(name.utf8.dropFirst(own.count + 1)))
+        }
+        return try LimitSubject(store: node.store, kind: kind, name: name).place()
+    }
+
     private func measure(bucket given: String, on node: AdminNode, _ proxy: DetachedProxy) throws -> UsageReport {
-        let place = try given.contains("/") ? LimitSubject(store: node.store, kind: .bucket, name: given).place() : nil
+        let place = try given.contains("/") ? locate(.bucket, given, on: node) : nil
         let name = place?.bucket ?? Array(given.utf8)
         let owners =
             try place.map { [$0.account] }
