@@ -47,7 +47,7 @@ import Testing
         #expect(names(monitor, .fresh) == ["dead"])
         error.withLock { $0 = Broken() }
         #expect(names(monitor, .fresh) == ["check-failed", "dead"])
-        error.withLock { $0 = HealthCheck.Skipped(because: "a disk is away") }
+        error.withLock { $0 = HealthCheck.Skipped(because: "a disk is gone") }
         #expect(names(monitor, .fresh) == ["dead", "check-skipped"])
     }
 
