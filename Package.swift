@@ -646,17 +646,31 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
     ]
 }
 
-// `make quick` keeps one test target and what it needs, because SwiftPM would link all tests after every change.
-if let wanted = Context.environment["RINGFORT_ONLY"]?.split(separator: " ").map({ String($0) }), !wanted.isEmpty {
-    var needed: Set<String> = []
-    var pending = wanted
-    while let name = pending.popLast() {
-        guard needed.insert(name).inserted else { continue }
-        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? []
-        {
+/// The names of the targets that a target needs, directly or not.
+func requirements(of name: String, among targets: [String: Target]) -> Set<String> {
+    var found: Set<String> = []
+    var pending = [name]
+    while let next = pending.popLast() {
+        for case .byNameItem(let dependency, _) in targets[next]?.dependencies ?? []
+        where found.insert(dependency).inserted {
             pending.append(dependency)
         }
     }
+    return found
+}
+
+// SwiftPM compiles a target again only when a direct dependency has changed, but the target's code also depends on the
+// layout of types from indirect ones. Without this, a new stored property could give a program that crashes.
+let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
+for target in package.targets {
+    var indirect = requirements(of: target.name, among: targetsByName)
+    for case .byNameItem(let name, _) in target.dependencies { indirect.remove(name) }
+    target.dependencies += indirect.sorted().map { .byName(name: $0) }
+}
+
+// `make quick` keeps one test target and what it needs, because SwiftPM would link all tests after every change.
+if let wanted = Context.environment["RINGFORT_ONLY"]?.split(separator: " ").map({ String($0) }), !wanted.isEmpty {
+    let needed = Set(wanted + wanted.flatMap { requirements(of: $0, among: targetsByName) })
     package.targets.removeAll { !needed.contains($0.name) }
     package.products.removeAll { $0.name != "ringfort" || !needed.contains("Main") }
 }
