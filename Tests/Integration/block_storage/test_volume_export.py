@@ -318,7 +318,7 @@ class FullStoreTests(Exporting, unittest.TestCase):
                 os.posix_fallocate(ballast.fileno(), ballast.tell(), max(1, room + MIB))
             # The device gives up its spare segments first.
             time.sleep(2)
-            return room < 0 and objects("PUT", "/other/object", bytes(MIB)).status == 503
+            return room < 0 and objects("PUT", "/other/object", bytes(MIB)).status == 507
 
         eventually(is_full, "the store is full")
 

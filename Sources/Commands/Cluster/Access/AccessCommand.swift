@@ -17,13 +17,13 @@ struct AccessCommand: ParsableCommand {
     @Argument(help: "BUCKET, or ACCOUNT/BUCKET or PROJECT/BUCKET, which a container of the Swift API needs.")
     var bucket: String
     @Option(help: ArgumentHelp("Read the ACLs of this many objects and versions at most.", valueName: "count"))
-    var objects = ShowAccess.defaultObjects
+    var maxObjects = ShowAccess.defaultObjects
 
     func validate() throws {
-        guard objects >= 0 else { throw ValidationError("--objects must not be negative.") }
+        guard maxObjects >= 0 else { throw ValidationError("--max-objects must not be negative.") }
     }
 
     func run() throws {
-        if try options.show(ShowAccess(bucket: bucket, objects: objects)).hasProblems { throw ExitCode.failure }
+        if try options.show(ShowAccess(bucket: bucket, objects: maxObjects)).hasProblems { throw ExitCode.failure }
     }
 }

@@ -16,9 +16,7 @@ struct SpaceUsageCommand: ParsableCommand {
     @OptionGroup var options: AdminOptions
     @Argument(help: "A bucket, as NAME, ACCOUNT/NAME or PROJECT/NAME. (default: the whole store)")
     var bucket: String?
-    @Option(
-        name: [.long, .customLong("project")],
-        help: ArgumentHelp("Show only the buckets of this account or project.", valueName: "name"))
+    @Option(help: ArgumentHelp("Show only the buckets of this account or project.", valueName: "name"))
     var account: String?
 
     func validate() throws {

@@ -62,7 +62,7 @@ package struct ReportedBucket: Sendable {
         let table = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
         var (next, count): ([UInt8]?, Int) = (UploadName.end, 0)
         var places: [[[UInt8]]: Int] = [:]
-        var reason = "the limit was reached, which --objects raises"
+        var reason = "the limit was reached, which --max-objects raises"
         do throws(OperationError) {
             while let marker = next {
                 let query = ListTable(table: table.address(0), limit: Self.pageSize, marker: marker)
