@@ -27,7 +27,8 @@ final class KnownTokens: Sendable {
         // Whoever makes up tokens fills no memory.
         guard let facts = try find() else { return nil }
         known.withLock { known in
-            if known.count >= Self.most { known.removeAll() }
+            // All entries are of one second. Those of an earlier one are useless, and would only pin memory.
+            if known.count >= Self.most || known.first?.value.time != now { known.removeAll() }
             known[token] = Known(facts: facts, revision: revision, time: now)
         }
         return facts
