@@ -116,6 +116,7 @@ package final class Database: Sendable {
     /// - Parameters:
     ///   - path: of a file, or `postgresql://user:password@host/name#schema`: the tables are in a schema of their own there, which is made.
     ///   - migrations: scripts that make the tables, in order. Each runs once in the life of a database; changes are added behind the others.
+    ///     One that begins with `CREATE TABLE IF NOT EXISTS` is not counted, so the previous release still opens the database.
     ///   - hasOneConnection: for a process that makes one call at a time, and of which there can be many.
     package init(path: String, migrations: [String], hasOneConnection: Bool = false) throws {
         let address = try PostgreSQLAddress(path)

@@ -98,8 +98,9 @@ final class SQLiteConnection: SQLEngineConnection {
 
     func migrate(_ migrations: [String]) throws(SQLFailure) {
         let done = Int(try run("PRAGMA user_version").rows.first?.integer("user_version") ?? 0)
-        guard done <= migrations.count else { throw .laterVersion }
-        for (number, script) in migrations.enumerated().dropFirst(done) {
+        let scripts = Migrations(migrations)
+        guard done <= scripts.counted.count else { throw .laterVersion }
+        for (number, script) in scripts.counted.enumerated().dropFirst(done) {
             do {
                 try runScript("BEGIN IMMEDIATE; \(script); PRAGMA user_version = \(number + 1); COMMIT")
             } catch {
@@ -107,6 +108,7 @@ final class SQLiteConnection: SQLEngineConnection {
                 throw error
             }
         }
+        for script in scripts.repeated { try runScript(script) }
     }
 
     @discardableResult

@@ -91,12 +91,22 @@ package struct DatabaseSet: Sendable {
     private func export(_ member: Member, from server: PostgreSQLConnection, to file: SQLiteConnection) throws {
         let version = try server.runScript("SELECT done FROM \"\(member.name)\".\(PostgreSQLConnection.lockedTable)")
         let done = Int(version.rows.first?.integer("done") ?? 0)
-        guard done <= member.migrations.count else { throw SQLFailure.laterVersion }
-        try file.migrate(Array(member.migrations.prefix(done)))
+        let scripts = Migrations(member.migrations)
+        guard done <= scripts.counted.count else { throw SQLFailure.laterVersion }
+        let applied = Array(scripts.counted.prefix(done))
+        try file.migrate(applied)
+        let required = try file.tables()
+        try file.migrate(applied + scripts.repeated)
         try file.begin(.write)
         for table in try file.tables() {
+            let name = "\"\(member.name)\".\"\(table)\""
+            // Only the previous release may have opened this database so far.
+            let isMissing =
+                try !required.contains(table)
+                && server.run("SELECT 1 WHERE to_regclass(?) IS NOT NULL", [.text(name)]).rows.isEmpty
+            if isMissing { continue }
             try file.run("DELETE FROM \"\(table)\"")
-            try server.runScript("DECLARE copied CURSOR FOR SELECT * FROM \"\(member.name)\".\"\(table)\"")
+            try server.runScript("DECLARE copied CURSOR FOR SELECT * FROM \(name)")
             while case let rows = try server.runScript("FETCH \(Self.page) FROM copied").rows, !rows.isEmpty {
                 for row in rows { try file.insert(row, into: "\"\(table)\"") }
             }

@@ -375,12 +375,13 @@ final class PostgreSQLConnection: SQLEngineConnection {
                 SQLSequence.allCases.map { "CREATE SEQUENCE IF NOT EXISTS \($0.rawValue) START \($0.start)" }
                     .joined(separator: "; "))
             let done = Int(try run("SELECT done FROM \(Self.lockedTable)", []).rows.first?.integer("done") ?? 0)
-            guard done <= migrations.count else { throw .laterVersion }
-            for script in migrations.dropFirst(done) {
+            let scripts = Migrations(migrations)
+            guard done <= scripts.counted.count else { throw .laterVersion }
+            for script in scripts.counted.dropFirst(done) + scripts.repeated {
                 for statement in PostgreSQLStatement.statements(of: script) { _ = try run(statement, []) }
             }
-            if done < migrations.count {
-                _ = try run("UPDATE \(Self.lockedTable) SET done = ?", [.integer(Int64(migrations.count))])
+            if done < scripts.counted.count {
+                _ = try run("UPDATE \(Self.lockedTable) SET done = ?", [.integer(Int64(scripts.counted.count))])
             }
             if isNew { try fill(self) }
             try runScript("COMMIT")
