@@ -165,6 +165,7 @@ bench-volumes: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/protection.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/trash.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/shares.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/encryption.py $(ARGS)
 

@@ -51,6 +51,13 @@ final class VolumeKeyTests {
             try rows.run(
                 "INSERT INTO workflow (id, input, attempts) VALUES ('w', ?, 0)",
                 [.text(VolumeSource.snapshot(Self.disk("workflow_input")).stored.text)])
+            var item = TrashItem(
+                id: TrashItemID("t"), kind: .volume, projectID: "p", resourceID: "v", name: nil, userID: "u", .system())
+            var contents = TrashedDisks()
+            contents.volumes = [volume]
+            contents.volumes[0].disk = Self.disk("trash_contents")
+            contents.save(in: &item)
+            try item.insert(in: rows)
             for key in all { try VolumeKey(id: key, for: volume).insert(in: rows) }
         }
     }
@@ -65,7 +72,7 @@ final class VolumeKeyTests {
         try addRows()
         #expect(try unused() == [])
         var gone: Set<String> = []
-        for table in ["workflow", "restore_point", "backup", "snapshot", "volume"] {
+        for table in ["trash", "workflow", "restore_point", "backup", "snapshot", "volume"] {
             try run("DELETE FROM \(table)")
             gone.formUnion(all.filter { $0.hasPrefix(table) })
             #expect(try unused() == gone)
@@ -93,10 +100,10 @@ final class VolumeKeyTests {
     @Test func aPurgeSeesTheKeysOfOtherProjects() throws {
         try addRows()
         let used = try database.read { try VolumeKey.uses(besides: "other", in: $0).map(\.used) }
-        #expect(used == ["volume_disk", "snapshot_disk", "backup_archive"])
+        #expect(used == ["volume_disk", "snapshot_disk", "backup_archive", "trash_contents"])
     }
 
-    @Test(arguments: ["backup_archive", "restore_point_archive", "restore_point_parts"])
+    @Test(arguments: ["backup_archive", "restore_point_archive", "restore_point_parts", "trash_contents"])
     func aVolumeIsNotTransferredWhileABackupNeedsItsKey(key: String) throws {
         try addRows()
         func transferable() throws -> Set<String> {
@@ -136,8 +143,9 @@ final class VolumeKeyTests {
         }
         let beforeKeys = try columns(after: Array(Schema.migrations.prefix { !$0.contains("volume_key") }))
         let others = try columns(after: Schema.migrations).subtracting(beforeKeys).subtracting(all)
+        let ofTrash = ["id", "kind", "project_id", "resource_id", "name", "user_id", "restore_id", "eviction"]
         #expect(
-            others == ["volume_type_encryption", "backup_encrypted_type_id"],
+            others == Set(["volume_type_encryption", "backup_encrypted_type_id"] + ofTrash.map { "trash_\($0)" }),
             "Add a column that can name a volume key to VolumeKey.holders, and any other to this list.")
     }
 }

@@ -157,6 +157,9 @@ final class VolumeServiceTests: Sendable {
             #expect(try lastImageByte(of: id) == 5)
             _ = try run("DELETE", "volumes/\(id)")
         }
+        for item in try send("GET", "v3/trash")["items"]?.array ?? [] {
+            try send("DELETE", "v3/trash/\(item["id"]?.string ?? "")")
+        }
         try service.context.write { change in
             for base in try ImageBase.all(in: change.rows) { try change.discard(base.disk, isSnapshot: true) }
         }

@@ -108,6 +108,7 @@ extension SimulatedCloud {
                     .map { "host \(node.name) has the stray guest \($0)" }
             }
             return try strays + servers.flatMap(problems) + claimProblems(servers) + volumeProblems(servers)
+                + trashProblems()
         }
     }
 
@@ -214,12 +215,14 @@ extension SimulatedCloud {
         return try problems + inconsistencies() + settle(leftovers)
     }
 
+    /// Empties the trash first.
     func leftovers() throws -> [String] {
+        try emptyTrash()
         var found = try servers().map { "server \($0.id) is left" }
         found += try send("networking", "GET", "v2.0/ports").items("ports").map { "port \($0.field("id")) is left" }
         for table in [
             "volume", "snapshot", "attachment", "backup", "archive_lock", "garbage", "restore_point", "server_window",
-            "rewind_history",
+            "rewind_history", "trash",
         ] {
             found += try readVolumes { try $0.rows("SELECT 1 FROM \(table)") }.map { _ in "a row of \(table) is left" }
         }
@@ -229,7 +232,8 @@ extension SimulatedCloud {
     /// With all that users can see deleted, the store must become empty once the images are gone too.
     func leakedObjects(deleting image: String) throws -> [String] {
         try send("image", "DELETE", "v2/images/\(image)")
-        return try settle { disks.names + backups.names }
+        try emptyTrash()
+        return try settle { disks.names + backups.names + imageObjects }
     }
 }
 

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import Testing
 
 @testable import Compute
@@ -59,7 +60,13 @@ struct Scenario: Sendable, CustomTestStringConvertible {
         },
         Scenario("delete") { tenant in
             let server = try tenant.newServer(attaching: tenant.newVolume())
-            return { try tenant.cloud.send("compute", "DELETE", "v2.1/servers/\(server)") }
+            _ = try tenant.cloud.new(.snapshot, of: server)
+            return {
+                try tenant.cloud.send("compute", "DELETE", "v2.1/servers/\(server)")
+                try tenant.cloud.finishOperations()
+                let items = try tenant.cloud.trash().map { [$0["resource_id"], $0["bytes"], $0["snapshots"]] }
+                #expect(items == [[.string(server), .integer(1 << 30), 1]])
+            }
         },
         Scenario("rebuild") { tenant in
             let server = try tenant.newServer()
@@ -162,7 +169,12 @@ struct Scenario: Sendable, CustomTestStringConvertible {
         creation("createVolume", "from a volume", of: "volume") { ["source_volid": .string(try $0.newVolume())] },
         creation("createVolume", "from a snapshot", of: "volume") { ["snapshot_id": .string(try $0.newSnapshot().id)] },
         creation("createSnapshot", of: "snapshot") { ["volume_id": .string(try $0.newVolume())] },
-        deletion("deleteVolume") { "volumes/\(try $0.newVolume())" },
+        // Any other would go into the trash, without an operation.
+        deletion("deleteVolume") { tenant in
+            let volume = try tenant.newVolume()
+            try tenant.cloud.act(onVolume: volume, "os-reset_status", ["status": "error_deleting"])
+            return "volumes/\(volume)"
+        },
         deletion("deleteSnapshot") { "snapshots/\(try $0.newSnapshot().id)" },
         volumeAction("extend", "os-extend", ["new_size": 2]),
         volumeAction("upload", "os-volume_upload_image", ["image_name": "upload", "disk_format": "qcow2"]),

@@ -28,6 +28,8 @@ final class SimulatedCloud: @unchecked Sendable {
     private(set) var nodes: [SimulatedNode] = []
     /// The services without operations of their own here. They never crash.
     private(set) var sharedServices: [String: Service] = [:]
+    private(set) var imageTrash: [TrashBin] = []
+    private let imageBytes = ImageBytes()
 
     /// Decides what happens at each checkpoint of an operation.
     var inject: (Checkpoint, SimulatedNode) throws -> Void = { _, _ in }
@@ -48,6 +50,7 @@ final class SimulatedCloud: @unchecked Sendable {
     var maxVoters = 5
     var balancesServers = false
     var freeShare = 1.0
+    var isUpgradeFinished = true
     var nodesInMaintenance: Set<String> = []
     private var isOVNPending = false
 
@@ -64,10 +67,11 @@ final class SimulatedCloud: @unchecked Sendable {
         networking = try NetworkingService(
             database: "\(path)/network.db", nodeID: "shared", hostName: "shared", world: world, logger: logger)
         let images = try ImagesService(
-            path: "\(path)/images.db", world: world, stores: ImageBytes(),
+            path: "\(path)/images.db", world: world, stores: imageBytes,
             disks: { [disks] _ in DiskLibrary(store: disks) }, pages: NoDownloads(), work: process.work,
             logger: logger, limit: { _, _ in nil }, caller: { _ in nil }, now: { world.clock.seconds })
         run([Chore("images", everySeconds: 10) { try images.sweep(while: $0) }], in: process)
+        imageTrash = [images.trashBin]
         sharedServices = [
             "image": images.service, "networking": networking.services(caller: { _ in nil })[0],
             "placement": try PlacementService(database: "\(path)/placement.db", world: world, caller: { _ in nil })
@@ -110,6 +114,8 @@ final class SimulatedCloud: @unchecked Sendable {
         }
     }
 
+    var imageObjects: [String] { imageBytes.objects.keys.sorted() }
+
     /// A node that is up. One always is.
     var node: SimulatedNode { nodes.first { $0.isUp && !$0.isCutOff } ?? nodes[0] }
 
@@ -142,7 +148,7 @@ final class SimulatedCloud: @unchecked Sendable {
 
 private final class ImageBytes: BulkStores, BulkStore, @unchecked Sendable {
     let places = [BulkPlace(number: 0, name: "default", isDefault: true)]
-    private var objects: [String: [UInt8]] = [:]
+    private(set) var objects: [String: [UInt8]] = [:]
 
     func objects(_ place: Int) -> any BulkStore { self }
     func first() -> Int? { 0 }

@@ -44,6 +44,7 @@ final class SimulatedNode: @unchecked Sendable {
     func start() throws {
         let process = SimulatedProcess(cloud.time)
         var world = process.makeWorld()
+        world.isUpgradeFinished = { [unowned cloud] in cloud.isUpgradeFinished }
         world.checkpoint = { [unowned self] point in
             cloud.trace("\(name): \(point.kind) \(point.isUndoing ? "undoes" : "does") \(point.step ?? "fail")")
             // The model's database is one file, so a timer lets a cut-off node take a lease that a real one could not.
@@ -66,6 +67,8 @@ final class SimulatedNode: @unchecked Sendable {
             images: images, compute: { [unowned self] in services["compute"] }, caller: { _ in nil },
             publish: { _ in true }, work: process.work, world: world)
         storage.freeShare = { [unowned cloud] in cloud.freeShare }
+        storage.otherBins = cloud.imageTrash
+        storage.databases = { [unowned self] in services["database"] }
         let volumes = try BlockStorageService(storage, logger: cloud.logger)
         let configuration = ComputeConfiguration(
             database: "\(cloud.directory)/compute.db", nodeID: name, hostName: name, address: name, clusterKey: key,

@@ -3,6 +3,7 @@ import HTTPServer
 import Logging
 import NIOCore
 import Ring
+import SQL
 import TestDatabases
 
 @testable import Images
@@ -105,6 +106,13 @@ final class ImageCaller {
         _ = try self(
             "PUT", "/v2/images/\(image)/\(end)", headers: "Content-Type: application/octet-stream\r\n\(headers)",
             bytes: bytes)
+    }
+
+    /// Deletes an image, and then its item in the trash.
+    func deleteForGood(_ image: String) throws {
+        _ = try self("DELETE", "/v2/images/\(image)")
+        let bin = service.trashBin
+        for item in try bin.database.read({ try TrashItem.all(in: $0) }) { try bin.delete(item.id) }
     }
 
     func show(_ image: String) throws -> JSONValue { try self("GET", "/v2/images/\(image)").body ?? .null }

@@ -73,7 +73,7 @@ struct ImageStoresTests {
         stores["fast"].fail(Fault(503, "away"))
         #expect(try ask.bytes(of: image) == bytes)
         stores["fast"].fail(nil)
-        _ = try ask("DELETE", "/v2/images/\(image)")
+        try ask.deleteForGood(image)
         try ask.service.sweep { true }
         #expect(stores.all.map(\.count) == [0, 0, 0, 0])
     }
@@ -181,7 +181,7 @@ struct ImageStoresTests {
         stores["safe"].fail(.ending)
         _ = try ask("POST", "/v2/images/\(image)/import", ["method": method(name), "stores": ["deep", "safe"]])
         stores["safe"].fail(nil)
-        _ = try ask("DELETE", "/v2/images/\(image)")
+        try ask.deleteForGood(image)
         try ask.service.sweep { true }
         #expect(stores.all.map(\.count) == [0, 0, 0, 0])
         #expect(try ask("GET", "/v2/tasks").body?["tasks"]?.array?.map { $0["status"] } == ["failure"])

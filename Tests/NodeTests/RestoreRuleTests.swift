@@ -29,7 +29,7 @@ struct RestoreRuleTests {
             """
             volume attachment transfer snapshot backup restore_point volume_type type_access qos_spec backup_target \
             host_service rewind_history archive_damage pending_deletion volume_key used_policy detachment message \
-            image_base server_window garbage archive_lock workflow lease outbox
+            image_base server_window garbage archive_lock trash workflow lease outbox
             """, "default_type quota"
         ),
         "networks": (
@@ -48,7 +48,9 @@ struct RestoreRuleTests {
             """, ""
         ),
         "events": ("backlog lease", ""),
-        "images": ("image property tag member location task leftover workflow lease", "namespace definition stock"),
+        "images": (
+            "image property tag member location task trash leftover workflow lease", "namespace definition stock"
+        ),
         "identity": (
             "shared_key database_owner service endpoint own_service revocation deleted_project",
             """

@@ -72,6 +72,8 @@ package final class ImagesAssembly: ServiceAssembly {
         }
     }
 
+    var trashBin: TrashBin { images.trashBin }
+
     package var holdings: ProjectHoldings { images.holdings }
     package var healthChecks: [HealthCheck] { images.healthChecks }
 

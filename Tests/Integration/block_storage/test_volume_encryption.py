@@ -143,6 +143,14 @@ class EncryptionTests(ComputeTestCase):
         self.assert_holds(volume, contents, encrypted=False)
         api.delete("volume", parent)
         run_workers(self.store, "volume-keys")
+        self.assertTrue(self.has_key(api, released), "the trash needs it")
+        self.change_key(released, "disable")
+        self.assertEqual(
+            api.status("POST", f"trash/{api('GET', 'trash')['items'][0]['id']}/restore", {"restore": {}}), 409
+        )
+        self.change_key(released, "enable")
+        api.empty_trash()
+        run_workers(self.store, "volume-keys")
         self.assertFalse(self.has_key(api, released))
         self.change_key(released, "enable")
         self.assertTrue(self.has_key(api, released))
@@ -187,6 +195,8 @@ class EncryptionTests(ComputeTestCase):
         self.assertIn(volume, done.stdout + done.stderr)
         self.assert_holds(volume, bytes(4096))
         self.api.delete("volume", volume)
+        self.assertEqual(ringfort(*purge, check=False, timeout=300).returncode, 1, "the trash needs the key")
+        self.api.empty_trash()
         ringfort(*purge, timeout=300)
 
     def test_a_disabled_key_suspends_a_volume_and_loses_no_write(self):

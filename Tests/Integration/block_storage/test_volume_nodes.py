@@ -132,5 +132,6 @@ class TakeoverTests(JoinTestCase):
         eventually(is_backup_announced, "the end of the backup is published")
         for volume in volumes:
             survivor.delete("volume", volume)
+        survivor.empty_trash()
         stored = Volumes(self.first, survivor.port)
         eventually(lambda: stored.stored_bytes() == 0, "no object of any volume is left", 120)

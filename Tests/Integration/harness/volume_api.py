@@ -65,6 +65,11 @@ class VolumeAPI:
         self("DELETE", f"{kind}s/{item}{query}")
         eventually(lambda: self.status("GET", f"{kind}s/{item}") == 404, f"{kind} {item} is gone", 120)
 
+    def empty_trash(self):
+        """Deletes for good what the project has deleted, which frees its space and its keys."""
+        for item in self("GET", "/volume/v3/trash")["items"]:
+            self("DELETE", f"/volume/v3/trash/{item['id']}")
+
     def make_type(self, name, **specs):
         return self("POST", "types", {"volume_type": {"name": name, "extra_specs": specs}})["volume_type"]["id"]
 

@@ -141,6 +141,7 @@ class ReleasedKeysTests(unittest.TestCase):
         needed = {KEY_IDS[name] for name in ("backup", "server snapshot", "server backup")}
         spare = cloud.key_of(IDS["spare"])
         self.api.delete("volume", IDS["spare"])
+        self.api.empty_trash()
         eventually(lambda: spare not in cloud.keys(), "unused keys are released", pause=0.5)
         self.assertEqual({cloud.keys().get(key) for key in needed}, {"enabled"})
         self.assert_restores(IDS["orphan"], BEFORE_SNAPSHOT)

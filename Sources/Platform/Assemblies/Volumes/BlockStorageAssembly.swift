@@ -55,6 +55,8 @@ package final class BlockStorageAssembly: ServiceAssembly {
             work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
             world: context.world)
         configuration.clusterID = try context.directory.open().clusterID
+        configuration.otherBins = [try context.require(ImagesAssembly.self).trashBin]
+        configuration.databases = { context.service("database") }
         configuration.keys = { context.keys }
         configuration.requiresEncryption = { [map = context.member.map] in
             RequiredEncryption.isSet(for: $0, in: map.map?.settings ?? [:])

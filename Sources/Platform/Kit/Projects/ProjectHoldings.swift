@@ -7,7 +7,10 @@ package struct ProjectHoldings: Sendable {
     package enum Stage: Comparable, CaseIterable, Sendable {
         /// What could create resources, or hand them to another project.
         case automation
-        case databases, servers, images, backups, snapshots, volumes, networks, buckets
+        case databases, servers, images, backups, snapshots, volumes
+        /// What the earlier stages have put there.
+        case trash
+        case networks, buckets
         /// Begins only if nothing has to stay, because what stays may need the project's secrets, keys and quotas.
         case last
     }

@@ -10,6 +10,8 @@ package struct World: Sendable {
     package var checkpoint: @Sendable (Checkpoint) throws -> Void = { _ in }
     /// Asks the identity service about a project.
     package var projectState: @Sendable (_ id: String) throws -> ProjectState = { _ in .enabled }
+    /// Whether `ringfort upgrade finish` has run. Until then, nothing may be stored that release 1.0 would misread.
+    package var isUpgradeFinished: @Sendable () -> Bool = { true }
     /// For measuring intervals.
     package let monotonic: MonotonicClock
     private let random: @Sendable () -> UInt64

@@ -89,6 +89,7 @@ package final class CloudAssembly: Sendable {
             $0.close()
         }
         world.projectState = { try identity.state(ofProject: $0) }
+        world.isUpgradeFinished = { [map = member.map] in map.formats >= .release1Point1 }
         calls.serve(IdentityLookup.users) { try identity.userIDs(named: $0) }
         calls.serve(IdentityLookup.projects) { try identity.projectIDs(named: $0) }
         let envelope = IdentityEnvelope(clusterKey: member.identity.accessKey)

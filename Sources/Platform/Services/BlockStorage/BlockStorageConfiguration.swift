@@ -33,6 +33,10 @@ package struct BlockStorageConfiguration: Sendable {
     package var clusterID = ""
     /// Whether the upgrade from 1.0 is unfinished.
     package var hasRelease1Nodes: @Sendable () -> Bool = { false }
+    /// The other services' parts of the trash.
+    package var otherBins: [TrashBin] = []
+    /// `nil` until the database service has started.
+    package var databases: @Sendable () -> LocalService? = { nil }
     /// `nil` until the key manager has started.
     package var keys: @Sendable () -> (any KeyService)? = { nil }
     /// Whether all new volumes of a project have to be encrypted. Does not block.

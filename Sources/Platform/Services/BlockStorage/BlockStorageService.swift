@@ -51,6 +51,7 @@ package final class BlockStorageService: Sendable {
                 "os-quota-sets": .project, "default-types": .project, "project": .project,
                 "servers": .service("compute", key: "servers"), "instance_uuid": .service("compute", key: "servers"),
                 "imageRef": .service("image", key: "images"), "image_id": .service("image", key: "images"),
+                "trash": .oneOf(Trash(context: context).bins.map { .row($0.database, table: TrashItem.table) }),
                 "types": .row(context.database, table: "volume_type", column: nil),
                 "qos-specs": .row(context.database, table: "qos_spec", column: nil),
             ])
@@ -75,9 +76,10 @@ package final class BlockStorageService: Sendable {
     package var healthChecks: [HealthCheck] {
         [context.operations.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
             + BackupHealth(context: context).checks + [context.keys.healthCheck, QosHealth.check(context.database)]
+            + [TrashExpiry(context: context).healthCheck]
     }
 
-    /// Those of these keys that a volume, a snapshot, a backup or an operation needs.
+    /// Those of these keys that a volume, a snapshot, a backup, an operation or the trash needs.
     package func keysInUse(among keys: Set<String>) throws -> Set<String> {
         keys.subtracting(try context.read { try VolumeKey.unnamed(among: keys, in: $0) })
     }

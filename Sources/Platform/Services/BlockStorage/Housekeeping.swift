@@ -18,6 +18,7 @@ struct Housekeeping: Sendable {
             Chore("volume-garbage", everySeconds: 1) { try deleteGarbage(goesOn: $0) },
             Chore("volume-rewind", everySeconds: 5) { _ in try Rewinding(context: context).reconcile() },
             Chore("volume-rewind-space", everySeconds: 30) { _ in try Rewinding(context: context).relieve() },
+            Chore("trash", everySeconds: 10) { try TrashExpiry(context: context).run(goesOn: $0) },
             Chore("volume-sweeper", everySeconds: 60) { try sweep(goesOn: $0) },
         ]
     }

@@ -20,8 +20,9 @@ struct Routes {
         let forCompute =
             RestorePointHandlers(context: context).routes + RewindHandlers(context: context).serverRoutes
             + Reimaging(context: context).serverRoutes
+        let trash = TrashHandlers(context: context).routes + VolumeTrash(context: context).routes
         return discovery + DefaultTypeHandlers(context: context).routes
-            + (below + forCompute).map { $0.prefixed("/v3", $0.handler) }
+            + (below + forCompute + trash).map { $0.prefixed("/v3", $0.handler) }
             + below.map { route in
                 route.prefixed("/v3/{project}") { call in
                     guard call["project"] == call.caller?.project?.id else {

@@ -15,6 +15,7 @@ extension Schema {
         StateTables(
             "transfer", owner: .project(),
             .lost(.init("transfer of the volume", name: "volume_id", "offer the volume again"))),
+        TrashItem.state,
         // A restored volume gets a new key.
         StateTables("message", "volume_key", owner: .projectSetting, .madeAgain),
         StateTables(

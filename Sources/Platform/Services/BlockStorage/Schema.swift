@@ -123,5 +123,6 @@ enum Schema {
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT NOT NULL,
             is_created INTEGER NOT NULL, is_moving INTEGER NOT NULL);
         """,
+        TrashItem.migration,
     ]
 }

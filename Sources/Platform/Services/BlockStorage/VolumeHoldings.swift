@@ -71,7 +71,7 @@ private struct VolumeHoldings {
             // Forced, because no operation holds it, whatever its status says.
             try purge.send("POST", to: "volume", "v3", "volumes", item.id, "action", action: "os-force_delete")
         }
-        return [transfers, snapshots, volumes]
+        return [transfers, snapshots, volumes, VolumeTrash(context: context).bin.holding]
     }
 
     var remains: [Kind] {
@@ -83,7 +83,7 @@ private struct VolumeHoldings {
         }
         histories.owners = { [] }
         let ofVolume = "(SELECT project_id FROM volume WHERE volume.id = attachment.volume_id)"
-        let rows: [Kind.Rows] = [.init("attachment", set: "project_id = \(ofVolume)")]
+        let rows: [Kind.Rows] = [.init("attachment", set: "project_id = \(ofVolume)"), TrashBin.evictions]
         return [histories, .settings(of: "block storage", in: database, Schema.state.projectSettings + rows)]
     }
 

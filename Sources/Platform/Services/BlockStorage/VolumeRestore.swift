@@ -6,8 +6,8 @@ package import VirtualDisk
 extension BlockStorageService {
     /// Volumes, snapshots and backups stay as they are now. `stores` has the disks of each storage policy, by its number.
     package static func tables(stores: @escaping @Sendable () -> [Int: any DiskStore]) -> ServiceTables {
-        @Sendable func restore(_ merge: TableMerge, _ restoration: Restoration) -> VolumeRestore {
-            VolumeRestore(
+        @Sendable func restore(_ merge: TableMerge, _ restoration: Restoration) throws -> VolumeRestore {
+            try VolumeRestore(
                 merge: merge, restoration: restoration, libraries: stores().mapValues { DiskLibrary(store: $0) })
         }
         var tables = ServiceTables(migrations: Schema.migrations, state: Schema.state, recovery: VolumeRecovery.steps) {
@@ -30,14 +30,33 @@ private struct VolumeRestore {
     let merge: TableMerge
     let restoration: Restoration
     let libraries: [Int: DiskLibrary]
+    /// The ids of the disks and snapshots that the present trash has, and of the present volumes' disks.
+    private let trashed, inUse: Set<String>
 
     private static let isVisible =
         "project_id <> '\(VolumeClient.serverDiskProject)' AND project_id NOT LIKE '\(DatabaseProject.prefix)%'"
 
+    init(merge: TableMerge, restoration: Restoration, libraries: [Int: DiskLibrary]) throws {
+        self.merge = merge
+        self.restoration = restoration
+        self.libraries = libraries
+        trashed = try Self.disks(of: merge.rows.rows("SELECT * FROM present.trash").map(TrashItem.init))
+        let live = try merge.rows.rows("SELECT disk FROM present.volume WHERE disk IS NOT NULL")
+        inUse = Set(try live.map { try $0.value("disk", as: Disk.self).id })
+    }
+
+    private static func disks(of items: [TrashItem]) throws -> Set<String> {
+        Set(try items.flatMap { try TrashedDisks(of: $0).disks.map(\.disk.id) })
+    }
+
     func noteLoss() throws {
-        for row in try merge.rows.rows("SELECT disk FROM volume WHERE id NOT IN (SELECT id FROM present.volume)") {
+        let accounted = trashed.union(inUse)
+        let lacking = try Volume.all(where: "id NOT IN (SELECT id FROM present.volume)", in: merge.rows)
+        let items = try TrashItem.all(where: "id NOT IN (SELECT id FROM present.trash)", in: merge.rows)
+        for disk in try (lacking + items.flatMap { try TrashedDisks(of: $0).volumes }).compactMap(\.disk) {
             guard !restoration.hasLostRows else { return }
-            restoration.hasLostRows = try hasData(row, isSnapshot: false) == true
+            restoration.hasLostRows =
+                try !accounted.contains(disk.id) && !isGarbage(disk) && exists(disk, isSnapshot: false) == true
         }
     }
 
@@ -55,6 +74,7 @@ private struct VolumeRestore {
         try unite(Snapshot.table, as: "volume snapshot")
         try unite(Backup.table, as: "volume backup")
         try unite(RestorePoint.table, as: "server snapshot or backup")
+        try uniteTrash()
         for base in try ImageBase.all(in: merge.rows) where try exists(base.disk, isSnapshot: true) == false {
             try base.delete(in: merge.rows)
         }
@@ -73,7 +93,11 @@ private struct VolumeRestore {
         for row in try merge.rows.rows("SELECT * FROM \(table) WHERE id IN stale") {
             let id = row.text("id") ?? ""
             let isThere = try hasData(row, isSnapshot: table == Snapshot.table)
-            if !(isThere ?? (restoration.hasLostRows || !missing.contains(id))) { gone.append(id) }
+            // It has come out of the trash under another id.
+            let isRenamed =
+                try missing.contains(id) && row.text("disk") != nil
+                && inUse.contains(row.value("disk", as: Disk.self).id)
+            if isRenamed || !(isThere ?? (restoration.hasLostRows || !missing.contains(id))) { gone.append(id) }
         }
         try list(gone, .deleted)
         for id in gone { try merge.rows.run("DELETE FROM \(table) WHERE id = ?", [.text(id)]) }
@@ -100,17 +124,46 @@ private struct VolumeRestore {
         restoration.needed.formUnion(try merge.texts("SELECT DISTINCT project_id FROM \(table)"))
     }
 
+    /// An item that only the backup has was restored or deleted since, unless rows are lost. Its expiry would delete
+    /// its disks, so it stays only if nothing else has them, and gets its full time again.
+    private func uniteTrash() throws {
+        let missing = try merge.unite(TrashItem.table).missing
+        try restoration.defineStale(of: TrashItem.table, missing: missing, in: merge)
+        let live = try merge.rows.rows("SELECT disk FROM volume WHERE disk IS NOT NULL")
+        let used = Set(try live.map { try $0.value("disk", as: Disk.self).id })
+        var returned: [String] = []
+        for var item in try TrashItem.all(where: "id IN stale", in: merge.rows) {
+            let isMissing = missing.contains(item.id.text)
+            let hasDisks = try TrashedDisks(of: item).disks.allSatisfy { disk, isSnapshot in
+                try !used.contains(disk.id) && !(isMissing && trashed.contains(disk.id)) && !isGarbage(disk)
+                    && exists(disk, isSnapshot: isSnapshot) != false
+            }
+            guard hasDisks, item.restoreID == nil, item.eviction == nil, restoration.hasLostRows || !isMissing else {
+                try item.delete(in: merge.rows)
+                continue
+            }
+            item.createdAt = restoration.now
+            try item.update(in: merge.rows)
+            if isMissing { returned.append(item.id.text) }
+        }
+        try restoration.list(returned, of: TrashItem.table, as: "item in the trash", .returned, in: merge)
+        restoration.needed.formUnion(try merge.texts("SELECT DISTINCT project_id FROM trash WHERE eviction IS NULL"))
+    }
+
     /// `nil` if the store cannot tell: for a backup, a file, or a volume that has no disk yet.
     private func hasData(_ row: SQLRow, isSnapshot: Bool) throws -> Bool? {
         if row.text("kind") == RestorePointKind.snapshot.rawValue {
             return try RestorePoint(row).parts.allSatisfy { part in
-                try part.snapshot.flatMap { try exists($0, isSnapshot: true) } == true
+                try part.snapshot.flatMap { try trashed.contains($0.id) ? false : exists($0, isSnapshot: true) } == true
             }
         }
         guard row.text("disk") != nil else { return nil }
         let disk: Disk = try row.value("disk")
-        let isGarbage = try merge.rows.row("SELECT 1 FROM present.garbage WHERE id = ?", [.text(disk.id)]) != nil
-        return isGarbage ? false : try exists(disk, isSnapshot: isSnapshot)
+        return try isGarbage(disk) || trashed.contains(disk.id) ? false : exists(disk, isSnapshot: isSnapshot)
+    }
+
+    private func isGarbage(_ disk: Disk) throws -> Bool {
+        try merge.rows.row("SELECT 1 FROM present.garbage WHERE id = ?", [.text(disk.id)]) != nil
     }
 
     private func exists(_ disk: Disk, isSnapshot: Bool) throws -> Bool? {
@@ -121,7 +174,8 @@ private struct VolumeRestore {
     /// Disks of volumes that are newer than every row, or that have replaced a volume's disk since.
     private func adoptUnknownDisks() throws {
         let named = try merge.rows.rows("SELECT disk FROM volume WHERE disk IS NOT NULL UNION SELECT disk FROM garbage")
-        let known = Set(try named.map { try $0.value("disk", as: Disk.self).id })
+        let known = try Self.disks(of: TrashItem.all(in: merge.rows))
+            .union(named.map { try $0.value("disk", as: Disk.self).id })
         let operations = try merge.rows.rows("SELECT input FROM workflow").compactMap { $0.strings(in: "input") }
         let type = try VolumeType.find(VolumeType.defaultID, in: merge.rows) ?? VolumeType.all(in: merge.rows).first
         var adopted: [String] = []

@@ -145,6 +145,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/volumes.json", (const unsigned char[]){
 #embed "panels/volumes.json" suffix(,)
     0}},
+    {"panels/trash.json", (const unsigned char[]){
+#embed "panels/trash.json" suffix(,)
+    0}},
     {"panels/networks.json", (const unsigned char[]){
 #embed "panels/networks.json" suffix(,)
     0}},

@@ -24,14 +24,15 @@ extension ImagesService {
         let rows: [Kind.Rows] = [
             .init("member", where: "member_id = ?1"), .init("task", where: "owner = ?1"),
             // The row of a deleted image stays, so that its id is never used again.
-            .init("image", where: "owner = ?1 AND is_deleted = 1", set: "owner = NULL"),
+            .init("image", where: "owner = ?1 AND is_deleted = 1", set: "owner = NULL"), TrashBin.evictions,
         ]
         let members = """
             SELECT 'member' AS kind, member_id AS id, member_id AS project_id, image_id AS used
             FROM member JOIN image ON image.id = image_id
             WHERE owner = ?1 AND visibility = 'shared' AND member.status = 'accepted'
             """
-        return ProjectHoldings([own, namespaces, .settings(of: "images", in: database, rows)]) { project in
+        let kinds = [own, namespaces, trashBin.holding, .settings(of: "images", in: database, rows)]
+        return ProjectHoldings(kinds) { project in
             try database.uses(of: project, [members]) + database.read { try Self.snapshots(of: project, in: $0) }
         }
     }

@@ -18,7 +18,7 @@ extension ImagesService {
         merge, restoration in
         let before = try merge.texts("SELECT id FROM image WHERE is_deleted = 0")
         let parts = ["property", "tag", "member", "location", "task"].map { (table: $0, column: "image_id") }
-        let images = try merge.unite("image", with: parts)
+        let images = try merge.unite("image", with: parts + [(TrashItem.table, "resource_id")])
         try restoration.keepWork(["leftover"], in: merge)
         func list(_ ids: [String], _ outcome: Restoration.Entry.Outcome, isDeleted: Bool = false) throws {
             let condition = "is_deleted = \(isDeleted ? 1 : 0)"
@@ -29,6 +29,8 @@ extension ImagesService {
         try list(before, .deleted, isDeleted: true)
 
         try restoration.defineStale(of: "image", missing: images.missing, in: merge)
+        // It may have been restored since, so it gets its full time again.
+        try merge.rows.run("UPDATE trash SET created_at = ? WHERE resource_id IN stale", [.integer(restoration.now)])
         let isArriving = "id IN stale AND status IN ('saving', 'uploading', 'importing')"
         try list(merge.texts("SELECT id FROM image WHERE \(isArriving)"), .interrupted)
         try merge.rows.run("DELETE FROM location WHERE image_id IN stale AND state <> 'there'")
@@ -39,6 +41,7 @@ extension ImagesService {
             "UPDATE task SET status = 'failure', message = ?, expires_at = ? WHERE image_id IN stale AND expires_at IS NULL",
             [.text(Restoration.interruption), .integer(restoration.now / 1_000_000 + 86_400)])
         restoration.needed.formUnion(try merge.texts("SELECT DISTINCT owner FROM image WHERE is_deleted = 0"))
+        restoration.needed.formUnion(try merge.texts("SELECT DISTINCT project_id FROM trash WHERE eviction IS NULL"))
     }
 
     /// Changes whenever a backup is due.

@@ -11,6 +11,7 @@ package struct ImagesService: Sendable {
     let images: ImageStore
     private let data: ImageData
     private let imports: ImageImport
+    private let trash: ImageTrash
     private let caching: ImageCaching?
     private let mirror: @Sendable () -> String?
     private var backends: ImageBackends { images.backends }
@@ -62,6 +63,7 @@ package struct ImagesService: Sendable {
             caching = nil
         }
         self.data = data
+        trash = ImageTrash(data: data, world: world, tell: tell)
         imports = ImageImport(
             data: data, tasks: ImageTasks(images: images), downloads: pages,
             workflows: Operations(database: images.database, leases: leases, world: world, work: work, logger: logger),
@@ -122,6 +124,9 @@ package struct ImagesService: Sendable {
     package var healthChecks: [HealthCheck] {
         [.database(database), .writes(of: "image", to: database), imports.workflows.healthCheck(of: "image")]
     }
+
+    /// The deleted images that can be restored. Block storage serves the trash and removes what has expired.
+    package var trashBin: TrashBin { trash.bin }
 
     private var database: Database { images.database }
     private static let newestMinor = 18
@@ -277,7 +282,7 @@ package struct ImagesService: Sendable {
             try rows.run(
                 "UPDATE image SET import_error = ? WHERE id = ?",
                 [problem.map { .text(String($0.prefix(1000))) } ?? .null, .text(image.id)])
-            return try data.delete(image, rows)
+            return try trash.delete(image, call, rows)
         }
         tell(event)
         data.cache?.remove(call["id"])

@@ -7,6 +7,7 @@ extension Schema {
         StateTables("property", "tag", "member", "location", owner: .row(of: "image"), .recovered),
         StateTables("namespace", owner: .project("owner"), .recovered),
         StateTables("definition", owner: .row(of: "namespace"), .recovered),
+        TrashItem.state,
         StateTables("task", owner: .project("owner"), .madeAgain),
         StateTables("leftover", "stock", "workflow", "lease", owner: .cloud, .madeAgain),
     ]

@@ -95,5 +95,6 @@ enum Schema {
         CREATE INDEX image_catalog ON image(catalog_name);
         """,
         Operations.waitsMigration,
+        TrashItem.migration,
     ]
 }

@@ -12,6 +12,7 @@ struct VolumeKey: Record {
     /// Those whose rows do not follow a volume to another project.
     private static let backupHolders: [Holder] = [
         (Backup.table, "archive"), (RestorePoint.table, "archive"), (RestorePoint.table, "parts"),
+        (TrashItem.table, "contents"),
     ]
     /// The disks in `garbage` and `rewind_history` are not read through those rows, so they need no key.
     static let holders: [Holder] =
@@ -59,8 +60,8 @@ struct VolumeKey: Record {
         let keys = Set(try ([volume.disk?.keyID] + volume.snapshots(in: rows).map(\.disk.keyID)).compactMap { $0 })
         guard try unnamed(among: keys, by: backupHolders, in: rows) == keys else {
             throw Fault.invalid(
-                "Invalid volume: Its key also encrypts backups or server snapshots in this store. "
-                    + "Delete them, or transfer a clone.")
+                "Invalid volume: Its key also encrypts backups or server snapshots in this store, which may be in the "
+                    + "trash. Delete them, or transfer a clone.")
         }
         return keys
     }
@@ -81,7 +82,12 @@ struct VolumeKey: Record {
         let backups = try Backup.all(where: "json_has(archive, ?)", [.text("key_id")], in: rows).compactMap {
             use($0.archive.keyID, by: "volume backup", $0.id.text, of: $0.projectID)
         }
-        return volumes + snapshots + backups
+        let trashed = try TrashItem.all(where: "project_id <> ?", [.text(project)], in: rows).flatMap { item in
+            try TrashedDisks(of: item).disks.compactMap {
+                use($0.disk.keyID, by: "item in the trash", item.id.text, of: item.projectID)
+            }
+        }
+        return volumes + snapshots + backups + trashed
     }
 }
 

@@ -82,9 +82,7 @@ struct VolumeRecovery {
         try merge.rows.run("DELETE FROM volume WHERE id IN continued")
         for var volume in try Volume.all(where: "1 ORDER BY created_at, id", in: merge.rows) {
             let server = recovery.disks[volume.id.text]?.server
-            let isHidden =
-                volume.projectID == VolumeClient.serverDiskProject || DatabaseProject.owner(of: volume.projectID) != nil
-            let isUsers = !isHidden && volume.status != .deleting && recovery.includes(project: volume.projectID)
+            let isUsers = !volume.isHidden && volume.status != .deleting && recovery.includes(project: volume.projectID)
             guard let copy = server.flatMap({ copy(of: volume.id, with: $0) }) ?? (isUsers ? newest[volume.id] : nil)
             else {
                 if isUsers {

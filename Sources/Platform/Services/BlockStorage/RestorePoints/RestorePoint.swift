@@ -44,7 +44,7 @@ struct RestorePoint: Resource {
     let projectID, userID: String
     var name, description: String?
     let kind: RestorePointKind
-    let serverID: ServerID
+    var serverID: ServerID
     let serverName: String
     let server: JSONValue
     var parts: [Part]

@@ -15,7 +15,7 @@ struct Snapshot: Resource {
     var userID: String
     var name: String?
     var description: String?
-    let volumeID: VolumeID
+    var volumeID: VolumeID
     /// That of its volume.
     var typeID: VolumeTypeID
     /// In GiB.

@@ -10,7 +10,7 @@ struct Volume: Resource {
     static let table = "volume"
     static let kind = "Volume"
 
-    let id: VolumeID
+    var id: VolumeID
     var projectID: String
     var userID: String
     var name: String?

@@ -94,12 +94,16 @@ struct VolumeHandlers: Sendable {
                 try volume.requireNoPendingCopy(to: "delete it", in: change.rows)
             }
             try volume.requireDetached(to: "delete it", in: change.rows)
-            let header = OperationHeader(for: volume, call, change)
-            for var snapshot in try volume.snapshots(in: change.rows) {
+            let snapshots = try volume.snapshots(in: change.rows)
+            for snapshot in snapshots {
                 guard cascades else {
                     throw Fault.invalid("Invalid volume: Volume \(volume.id) still has snapshots. Delete them first.")
                 }
                 if !isForced { try snapshot.requireDeletable(in: change.rows) }
+            }
+            if try VolumeTrash(context: context).put(volume, call, change) { return (nil, .done) }
+            let header = OperationHeader(for: volume, call, change)
+            for var snapshot in snapshots {
                 snapshot.begin(header, as: .deleting)
                 try change.save(snapshot)
             }

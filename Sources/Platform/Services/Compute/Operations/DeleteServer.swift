@@ -1,7 +1,8 @@
+import JSON
 import PlatformKit
 import ServiceAPI
 
-/// Removes the guest, and releases all that the server's row records.
+/// Removes the guest, puts the server into the trash, and releases all else that its row records.
 ///
 /// The request is its point of no return, because it cancels the server's other operations. So every step is retried.
 struct DeleteServer: ServerOperation {
@@ -31,13 +32,14 @@ struct DeleteServer: ServerOperation {
 
     private func release(_ common: ServerSteps) -> ServerStep {
         ServerStep("release") { server in
-            // First, because it waits for a rollback that is changing the volumes.
-            try common.volumes().forget(server: server.id)
             // A user's volume that the server was giving up, or had not got yet, is only detached.
             var disks = server.disks
             disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {
                 $0.deletesWithServer = $0.isLocal
             }
+            // These come first, because they wait for a rollback that is changing the volumes.
+            try putInTrash(server, with: disks.filter(\.deletesWithServer).map(\.volumeID), common)
+            try common.volumes().forget(server: server.id)
             try common.resources.release(disks)
             try common.resources.releasePorts(of: server)
             return { server, _ in
@@ -47,5 +49,21 @@ struct DeleteServer: ServerOperation {
                 server.securityGroups = []
             }
         }
+    }
+
+    /// A server that has never run has nothing to lose, and the database service decides about its own.
+    private func putInTrash(_ server: Server, with deleted: [VolumeID], _ common: ServerSteps) throws {
+        guard server.launchedAt != nil, DatabaseProject.owner(of: server.projectID) == nil else { return }
+        var item = NewTrashItem()
+        item.id = TrashItemID(header.id)
+        item.kind = .server
+        item.resourceID = server.id.text
+        item.name = server.name
+        item.projectID = server.projectID
+        item.userID = header.userID
+        item.details =
+            ServerDescription(server, ports: try common.context.describePorts(of: server, header.requestID)).stored
+        item.volumeIDs = server.protectedDisks.map(\.volumeID).filter(deleted.contains)
+        try common.volumes().putInTrash(item)
     }
 }

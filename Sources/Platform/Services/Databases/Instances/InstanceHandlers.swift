@@ -161,7 +161,9 @@ struct InstanceHandlers: Sendable {
                 throw Fault(403, "Instance \(instance.id) has replicas. Detach or delete them first.")
             }
             let header = OperationHeader(for: instance, call.id, context.world)
-            let operation = DeleteInstance(header: header, predecessor: instance.jobID)
+            let operation = DeleteInstance(
+                header: header, predecessor: instance.jobID, userID: call.caller?.user.id, addresses: instance.addresses
+            )
             cancelled = instance.jobID
             try instance.begin(header, as: .delete, at: context.now, in: rows)
             return [operation]
