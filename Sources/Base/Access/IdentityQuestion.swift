@@ -38,14 +38,6 @@ package struct IdentityEnvelope: Sendable {
 
     private static let (question, answer) = (Array("question".utf8), Array("answer".utf8))
 
-    /// The user's name travels as a group with this first byte. Older nodes refuse a further field, and no ACL can name
-    /// such a group.
-    private static let nameMark: UInt8 = 0
-    /// The same for each of the user's principals.
-    private static let principalMark: UInt8 = 1
-    /// The same for the chain of the credential.
-    private static let credentialMark: UInt8 = 2
-
     package init(clusterKey: ClusterKey) { box = SealedBox(key: clusterKey.derive("identity questions")) }
 
     package func seal(_ question: IdentityQuestion) throws(CryptographyError) -> [UInt8] {
@@ -74,16 +66,36 @@ package struct IdentityEnvelope: Sendable {
     }
 
     package func seal(_ answer: IdentityAnswer) throws(CryptographyError) -> [UInt8] {
+        try box.seal(answer.encoded, context: Self.answer)
+    }
+
+    /// `nil` for what no node of the cluster has sealed.
+    package func answer(_ sealed: [UInt8]) -> IdentityAnswer? {
+        (try? box.open(sealed, context: Self.answer)).flatMap { IdentityAnswer(encoded: $0) }
+    }
+}
+
+extension IdentityAnswer {
+    /// The user's name travels as a group with this first byte. Older nodes refuse a further field, and no ACL can name
+    /// such a group.
+    private static let nameMark: UInt8 = 0
+    /// The same for each of the user's principals.
+    private static let principalMark: UInt8 = 1
+    /// The same for the chain of the credential.
+    private static let credentialMark: UInt8 = 2
+
+    /// The same for equal answers. It has the secret in the clear.
+    var encoded: [UInt8] {
         var texts: [[UInt8]] = []
-        if let identity = answer.identity {
+        if let identity {
             var groups = identity.groups + (identity.userName.map { [[Self.nameMark] + $0] } ?? [])
-            groups += identity.principals.map { [Self.principalMark] + $0.text }
+            groups += identity.principals.map { [Self.principalMark] + $0.text }.sorted { $0.lexicographicallyPrecedes($1) }
             if let chain = identity.credential { groups.append([Self.credentialMark] + Array(chain.text.utf8)) }
             texts = [
-                answer.secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
+                secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
                 ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(groups),
                 ByteStrings.encode(identity.memberships.flatMap { [$0.project, $0.user] }),
-                withUnsafeBytes(of: answer.expiry.bigEndian) { Array($0) }, identity.accountOfGroups ?? [],
+                withUnsafeBytes(of: expiry.bigEndian) { Array($0) }, identity.accountOfGroups ?? [],
             ]
             // None at all is something else than no rule.
             if let rules = identity.allowedRequests {
@@ -91,15 +103,15 @@ package struct IdentityEnvelope: Sendable {
                 texts.append(ByteStrings.encode(words.map { Array($0.utf8) }))
             }
         }
-        return try box.seal(ByteStrings.encode(texts), context: Self.answer)
+        return ByteStrings.encode(texts)
     }
 
-    /// `nil` for what no node of the cluster has sealed.
-    package func answer(_ sealed: [UInt8]) -> IdentityAnswer? {
-        guard let opened = try? box.open(sealed, context: Self.answer), let texts = ByteStrings.decode(opened) else {
-            return nil
+    init?(encoded: [UInt8]) {
+        guard let texts = ByteStrings.decode(encoded) else { return nil }
+        guard !texts.isEmpty else {
+            self.init(identity: nil)
+            return
         }
-        guard !texts.isEmpty else { return IdentityAnswer(identity: nil) }
         guard (8...9).contains(texts.count), texts[2].count == 2, texts[6].count == 8,
             let accounts = ByteStrings.decode(texts[3]),
             let groups = ByteStrings.decode(texts[4]), let pairs = ByteStrings.decode(texts[5]),
@@ -125,7 +137,7 @@ package struct IdentityEnvelope: Sendable {
         let chain = groups.last { $0.first == Self.credentialMark }
         identity.credential = chain.map { CredentialChain(text: $0.dropFirst()) }
         identity.accountOfGroups = texts[7].isEmpty ? nil : texts[7]
-        return IdentityAnswer(
+        self.init(
             identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })
     }
 }

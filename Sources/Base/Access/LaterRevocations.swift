@@ -31,7 +31,9 @@ package struct LaterRevocations {
         for entry in older.entries.values where !entry.isRemoved && entry.user.account != UserFile.revocationAccount {
             let old = entry.user
             let account = String(decoding: old.account, as: UTF8.self)
-            guard !UserFile.isSuspension(old), accounts?.contains(account) ?? true else { continue }
+            guard !UserFile.isSuspension(old), old.account != SiteIdentities.account,
+                accounts?.contains(account) ?? true
+            else { continue }
             let name = "\(account):\(old.provider?.name ?? String(decoding: old.shortName, as: UTF8.self))"
             for (text, holds) in try revoke(old, of: older, in: &file) {
                 facts.append(Fact(kind: "store \(old.kind.rawValue)", name: name, text: text, holds: holds))

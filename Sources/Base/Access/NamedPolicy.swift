@@ -151,22 +151,6 @@ extension UserFile {
         guard User.isPath(path) else { throw .badName }
         try change(account, name, now: now) { user throws(Failure) in user.path = path }
     }
-
-    /// Gives a user another name: everything that he has goes along, but his tokens.
-    package mutating func rename(account: [UInt8], name: [UInt8], to new: [UInt8], now: UInt64) throws(Failure) {
-        let user = try user(account, name)
-        try add(user.kind, account: account, name: new, key: user.key, roles: user.roles, now: now)
-        try remove(account: account, name: name, now: now)
-        // A site link takes an entry that is older than its predecessor for a restored one.
-        try change(account, user.kind.name(new), now: max(now, user.changed + Self.siteStep)) { renamed throws(Failure) in
-            let changed = renamed.changed
-            renamed = user
-            renamed.name = user.kind.name(new)
-            renamed.changed = changed
-        }
-        guard UserLocks.isDisabled(user, in: self) else { return }
-        try UserLocks.setDisabled(true, account: account, name: new, in: &self, now: now)
-    }
 }
 
 extension UserFile.User {

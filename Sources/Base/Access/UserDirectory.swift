@@ -212,14 +212,14 @@ package final class UserDirectory: TokenVerifier {
                 guard !UserLocks.bar(user, in: users), now < signer.keyTerms?.expiry ?? .max else { throw .unknownKey }
                 return signer
             }
-            guard let known = identityService.value?.signer(id, now: now), let denials = StorePeople(users).denials(of: known.identity)
+            guard let known = keyPair(id, in: users, now: now), let denials = StorePeople(users).denials(of: known.identity)
             else { throw .unknownKey }
             return Signer(known.identity, accessKey: id, secret: known.secret, denials: denials)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
         guard now < session.expiry else { throw .expiredToken }
         if session.traits.contains(.ofIdentityService) {
-            guard let known = identityService.value?.signer(session.user, now: now),
+            guard let known = keyPair(session.user, in: users, now: now),
                 Session.generation(of: known.identity, secret: known.secret) == session.generation,
                 let denials = StorePeople(users).denials(of: known.identity)
             else { throw .expiredToken }
@@ -231,6 +231,11 @@ package final class UserDirectory: TokenVerifier {
             !session.mayBeLogin || !users.hasEnded(token: String(decoding: id, as: UTF8.self))
         else { throw .expiredToken }
         return Signer(user, of: users, accessKey: id, token: token, secret: session.secret, session: session)
+    }
+
+    /// Of this site's identity service, or of a linked site's.
+    private func keyPair(_ id: [UInt8], in users: UserFile, now: UInt64) -> (identity: Identity, secret: [UInt8])? {
+        identityService.value?.signer(id, now: now) ?? SiteIdentities(users).signer(id, now: now)
     }
 
     /// Returns what a distant identity service must have been asked before `signer` can accept a `ProjectKey`.
@@ -372,9 +377,11 @@ package final class UserDirectory: TokenVerifier {
         identityService.value?.acceptsNames(in: account, now: now) ?? false
     }
 
-    /// See `IdentityProvider.has(_:now:)`. A distant service must have been asked first.
+    /// See `IdentityProvider.has(_:now:)`. A distant service must have been asked first. A linked site's projects count.
     package func identityServiceHas(_ principal: IdentityPrincipal, now: UInt64) -> Bool {
-        identityService.value?.has(principal, now: now) ?? false
+        if identityService.value?.has(principal, now: now) == true { return true }
+        return principal.kind == .project
+            && users(now: now) { SiteIdentities($0).isEnabled(project: Array(principal.name.utf8)) == true }
     }
 
     /// Whether a token looks like one of the identity service.

@@ -4,7 +4,7 @@
 /// the last change, keys sealed with AES-256-GCM under a key derived from the cluster key. The fields before the sealed key are its associated
 /// data: nobody gains roles by editing them, or removes a user.
 struct UserEntry: Sendable {
-    /// Without key and roles when removed.
+    /// Without roles when removed, and with no key but a `Forwarding`.
     let user: UserFile.User
     let isRemoved: Bool
     /// As in the file, without the end of the line. Kept as it came: what nodes tell each other is sealed once.
@@ -55,7 +55,8 @@ struct UserEntry: Sendable {
         var user = UserFile.User(
             account: names[0], name: names[1], roles: roles, created: created, changed: changed,
             generation: generation, key: [])
-        guard user.read(secrets: secrets), isRemoved ? secrets.isEmpty : UserFile.isKey(user.key) else {
+        let isTombstone = isRemoved && (secrets.isEmpty || !secrets.contains(10) && Forwarding(secrets) != nil)
+        guard user.read(secrets: secrets), isRemoved ? isTombstone : UserFile.isKey(user.key) else {
             throw .damagedLine(number)
         }
         self.init(user, isRemoved: isRemoved, fields: context, sealed: Array(fields[5]))

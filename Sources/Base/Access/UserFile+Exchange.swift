@@ -51,6 +51,7 @@ extension UserFile.Merge {
         var merge = Self(newer: 0, last: [])
         var newer = ByteTree<UserEntry>()
         var added = 0
+        var renamings: [(UserEntry, UserEntry)] = []
         for (index, line) in lines.split(separator: UInt8(ascii: "\n")).enumerated() {
             let entry: UserEntry
             if let opened = users.entry(of: line) {
@@ -61,6 +62,9 @@ extension UserFile.Merge {
             let name = entry.user.qualifiedName
             if merge.last.lexicographicallyPrecedes(name) { merge.last = name }
             let known = newer[name] ?? users.entries[name]
+            if let known, known.digest != entry.digest, Forwarding(known) != nil || Forwarding(entry) != nil {
+                renamings.append((known, entry))
+            }
             guard known.map({ entry.isNewer(than: $0) }) ?? true, !users.isFreed(entry) else { continue }
             if known == nil { added += 1 }
             newer[name] = entry
@@ -68,6 +72,11 @@ extension UserFile.Merge {
         guard users.entries.count + added <= UserFile.maximumEntries else { throw .tooManyUsers }
         for entry in newer.values where !users.isFreed(entry) { users.put(entry) }
         merge.newer = newer.count
+        for (known, entry) in renamings {
+            let before = users.digests
+            try Forwarding.reconcile(known, entry, in: &users)
+            if users.digests != before { merge.newer += 1 }
+        }
         return merge
     }
 }

@@ -1,9 +1,10 @@
 /// Carrying the entries to a cluster with another key.
 extension UserFile {
     /// Calls `body` with each entry and its secrets in the clear. What only concerns this cluster's tokens or its
-    /// freed names is left out.
+    /// freed names is left out, and so are the `SiteIdentities`.
     package func exportEntries(_ body: ([UInt8]) throws -> Void) rethrows {
-        for entry in entries.values where entry.user.account != FreedNames.account && entry.user.signOut == nil {
+        let omitted = [FreedNames.account, SiteIdentities.account]
+        for entry in entries.values where !omitted.contains(entry.user.account) && entry.user.signOut == nil {
             let end = entry.line.lastIndex(of: UInt8(ascii: " ")) ?? 0
             var text = Array(entry.line[..<end])
             text.append(UInt8(ascii: "\n"))

@@ -11,6 +11,12 @@ extension UserFile {
         self[account + [UInt8(ascii: ":")] + Self.suspensionName].map(Self.isSuspension) ?? false
     }
 
+    /// Also if it is the account of a linked site's project that is disabled or deleted there.
+    package func isSuspendedAtAnySite(_ account: [UInt8]) -> Bool {
+        isSuspended(account)
+            || account != SiteIdentities.firstProject && SiteIdentities(self).isEnabled(project: account) == false
+    }
+
     /// By name.
     package var suspendedAccounts: [[UInt8]] { index.suspended.values }
 
@@ -46,6 +52,6 @@ extension UserDirectory {
     /// By its name in the store, with `AUTH_`.
     package func isSuspended(storageAccount name: [UInt8], now: UInt64) -> Bool {
         guard name.starts(with: StorageAccount.resellerPrefix) else { return false }
-        return users(now: now) { $0.isSuspended(Array(name.dropFirst(StorageAccount.resellerPrefix.count))) }
+        return users(now: now) { $0.isSuspendedAtAnySite(Array(name.dropFirst(StorageAccount.resellerPrefix.count))) }
     }
 }

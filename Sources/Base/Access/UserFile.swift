@@ -137,6 +137,8 @@ package struct UserFile: Sendable {
     static let maximumTime: UInt64 = 1 << 60
 
     let box: SealedBox
+    /// Tells this cluster's `SiteIdentities` from those of other sites.
+    let siteName: [UInt8]
     /// What the limits of additions derive from. Tests lower it.
     var capacity = (names: UserFile.maximumUsers, bytes: UserFile.maximumFileSize)
     /// By qualified name.
@@ -159,6 +161,7 @@ package struct UserFile: Sendable {
     /// No users yet.
     package init(clusterKey: ClusterKey) {
         box = SealedBox(key: clusterKey.derive("users file"))
+        siteName = ByteText.hex(Array(clusterKey.derive("site name").prefix(8)))
     }
 
     /// All users by name.
@@ -215,9 +218,13 @@ package struct UserFile: Sendable {
 
     /// Removes a user. What stays says so to nodes that still have the user.
     /// - Parameter now: 10-microsecond ticks since 1970.
-    package mutating func remove(account: [UInt8], name: [UInt8], now: UInt64) throws(Failure) {
+    /// - Parameter successor: the name that the user has got instead.
+    package mutating func remove(
+        account: [UInt8], name: [UInt8], forwardingTo successor: [UInt8]? = nil, now: UInt64
+    ) throws(Failure) {
         let old = try user(account, name)
-        let user = User(account: account, name: name, roles: [], created: old.created, changed: 0, generation: 0, key: [])
+        let key = successor.map { Forwarding(base: old.changed, name: $0).text } ?? []
+        let user = User(account: account, name: name, roles: [], created: old.created, changed: 0, generation: 0, key: key)
         // Generation 0 is the mark that `wasRemovedWithDenials` reads.
         try write(user, isRemoved: true, now: now, keepsTokens: hasDenials(old))
     }
@@ -293,7 +300,7 @@ package struct UserFile: Sendable {
     ) throws(Failure) {
         var user = user
         user.changed = time(now, of: user.qualifiedName)
-        if !isRemoved { user.siteEdits = siteEdits(writing: user) }
+        if !isRemoved { user.siteEdits = SiteEdit.all(afterWriting: user, to: self) }
         if !keepsTokens { user.generation = try Self.generation() }
         let entry: UserEntry
         do { entry = try UserEntry(user, isRemoved: isRemoved, box: box) } catch { throw .cryptography(error) }

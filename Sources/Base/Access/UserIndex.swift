@@ -105,7 +105,10 @@ struct UserIndex: Sendable {
         guard !entry.isRemoved else { return }
 
         if user.isPerson { people[name] = isPresent ? name : nil }
-        if user.isPerson || UserFile.isSuspension(user) || UserLocks.isMark(user) { peopleDigest ^= entry.digest }
+        let isProject = user.account == SiteIdentities.account && user.name.starts(with: SiteIdentities.projectPrefix)
+        if user.isPerson || isProject || UserFile.isSuspension(user) || UserLocks.isMark(user) {
+            peopleDigest ^= entry.digest
+        }
         if UserFile.isSuspension(user) { suspended[user.account] = isPresent ? user.account : nil }
         var all: [Topic] = [.spelling(user.name)]
         for id in user.groups { all.append(.group(id: id)) }

@@ -11,7 +11,7 @@ package enum UserLocks {
 
     /// Whether the user is disabled, or their account is suspended.
     static func bar(_ user: UserFile.User, in file: UserFile) -> Bool {
-        file.isSuspended(user.account) || isDisabled(user, in: file)
+        file.isSuspendedAtAnySite(user.account) || isDisabled(user, in: file)
     }
 
     /// Disabling also ends the user's tokens and sessions for good. Their keys work again once they are enabled.

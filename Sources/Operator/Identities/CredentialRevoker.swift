@@ -13,6 +13,7 @@ package struct CredentialRevoker {
         var seen: [CredentialRecord]
         var silentNodes: [String]
         var identityFailure: (any Error)?
+        var isIdentityAsked = false
     }
 
     /// Whether to end keys and roles that act as someone else, and the link keys that the origin could read.
@@ -64,10 +65,11 @@ package struct CredentialRevoker {
 
     /// A user of the store as the identity service knows them, if they have a role or a credential there.
     private func cloudIdentity(of origin: CredentialChain) throws -> CredentialChain? {
-        guard sources.sharesUsers, let person = try StorePeople(sources.users())[Array(origin.id.utf8)] else {
-            return nil
-        }
+        let users = try sources.users()
+        guard let person = StorePeople(users)[Array(origin.id.utf8)] else { return nil }
         let chain = CredentialChain([Prefix.user.id(person.id)])
+        if SiteIdentities(users).keyPairs.contains(where: { $0.credential?.holder == chain.id }) { return chain }
+        guard sources.sharesUsers else { return nil }
         do {
             return try sources.stored(matching: chain).contains { $0.kind != "user" || $0.project != nil } ? chain : nil
         } catch {
@@ -158,7 +160,9 @@ package struct CredentialRevoker {
         let (seen, silent) = try sources.seen(matching: origin)
         let ofStore = users.credentialRecords.filter { $0.matches(origin) }
         var found = Inventory(ofStore: ofStore, ofIdentity: [], seen: seen, silentNodes: silent)
-        if asksIdentity {
+        // A store without an identity service can have the key pairs of a linked site.
+        if asksIdentity, sources.sharesUsers || !SiteIdentities(users).isInUse {
+            found.isIdentityAsked = true
             do { found.ofIdentity = try sources.stored(matching: origin) } catch { found.identityFailure = error }
         }
         return found
@@ -238,7 +242,7 @@ package struct CredentialRevoker {
             for id in Set(marked + [origin.id]) { try users.markRevoked(id, now: now) }
         }
         try sources.remember(ofStore + ofIdentity + found.seen)
-        guard Self.concernsIdentity(origin), found.identityFailure == nil else { return }
+        guard found.isIdentityAsked, found.identityFailure == nil else { return }
         try sources.endStored([CredentialRecord(origin)] + ofIdentity)
     }
 

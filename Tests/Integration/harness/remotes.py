@@ -145,6 +145,8 @@ class Relay(http.server.ThreadingHTTPServer):
                 status, headers, text = response.status, response.getheaders(), response.read()
                 connection.close()
                 self.server.passed.append((self.command, self.path))
+                if self.headers.get("x-ringfort-site", "").startswith("link "):
+                    self.server.offers.append((body, {"x-ringfort-site": self.headers["x-ringfort-site"]}))
             if callable(fault):
                 fault()
             if fault == "lose" or callable(fault):
@@ -167,6 +169,7 @@ class Relay(http.server.ThreadingHTTPServer):
     def __init__(self, target, keeps_ids=True):
         self.hidden = () if keeps_ids else ("x-ringfort-buckets",)
         super().__init__(("127.0.0.1", 0), self.Handler)
+        self.offers = []
         self.target, self.passed, self.fault = target, [], lambda method, path: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

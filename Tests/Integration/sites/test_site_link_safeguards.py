@@ -1,11 +1,11 @@
-"""A site link whose address leads to the wrong site, and forks at a linked site."""
+"""A site link whose address leads to the wrong site, a repeated request to link, and forks at a linked site."""
 # run.py: level=test-all part=s3
 
 import json
 import unittest
 
-from harness.remotes import Site
-from harness.ringfort import ringfort
+from harness.remotes import Relay, Site
+from harness.ringfort import call, ringfort, ringfort_json
 from harness.sites import error_of, key_client, link, owners_client
 from harness.waiting import eventually
 from sites.test_site_link import add_application, has
@@ -22,6 +22,22 @@ class AddressTests(unittest.TestCase):
         self.assertIn("leads to the wrong site", result.stderr)
         link(east, west, "--enable-versioning")
         eventually(lambda: has(east.s3, "photos", "o"), "the object arrives", 90)
+
+    def test_a_request_to_link_counts_once(self):
+        east, west = Site(self.addCleanup), Site(self.addCleanup)
+        relay = Relay(west.port)
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+
+        def repeat():
+            return [call(west.port, "POST", "/ringfort/v1/site", *offer).status for offer in relay.offers]
+
+        for _ in range(2):
+            link(east, west, ports=(relay.server_port, east.port))
+        self.assertEqual(repeat(), [403, 403])
+        ringfort("site", "unlink", "--data", west.data)
+        self.assertEqual(repeat(), [403, 403])
+        self.assertEqual(ringfort_json("site", "status", "--data", west.data), {"linked": False})
 
 
 class ForkTests(unittest.TestCase):

@@ -16,7 +16,9 @@ import Testing
         west = try SimulatedSite("west", clock: 170_000_360_000_000)
     }
 
-    private func policy(_ statements: String...) -> String {
+    private func policy(_ statements: String...) -> String { policy(statements) }
+
+    private func policy(_ statements: [String]) -> String {
         let list = statements.map { statement in
             let words = statement.split(separator: " ")
             return
@@ -107,6 +109,56 @@ import Testing
             #expect(site.users.signer(revoked) == nil && site.users.signer(kept) != nil)
             #expect(site.setting("X-Container-Read") == nil)
         }
+    }
+
+    /// The backup is from before the link or after it, with the link's ledger or without.
+    @Test(arguments: [(false, 1), (false, 70), (true, 1), (true, 70)], [false, true])
+    func editingARestoredUserKeepsTheirDenials(backup: (isLinked: Bool, edits: Int), hasLedger: Bool) async throws {
+        func edit(_ change: (inout UserFile, UInt64) throws -> Void) rethrows {
+            east.clock += 10_000
+            let now = east.clock
+            try change(&east.users, now)
+        }
+        func set(_ name: String, _ statements: String..., of owner: [UInt8]) throws {
+            let document = Array(policy(statements).utf8)
+            try edit {
+                try $0.setPolicy(
+                    .init(name: Array(name.utf8), document: document), account: account, name: owner, now: $1)
+            }
+        }
+        if !backup.isLinked {
+            east.users = UserFile(clusterKey: ClusterKey(secret: Array("east".utf8)))
+            east.contents.nodes[1] = east.users
+        }
+        try addAnn(at: east)
+        try set("mixed", "Allow GetObject", of: ann)
+        if backup.isLinked { try await east.settle(with: west) }
+        let saved = east.contents
+        try edit { try $0.add(.group, account: account, name: ann, key: Array("random".utf8), roles: [], now: $1) }
+        let group = try #require(east.users.principal(.group, ann, of: account))
+        try set("denial", "Deny PutObject", of: group.name)
+        try set("denial", "Deny DeleteObject", of: ann)
+        try set("mixed", "Allow GetObject", "Deny PutObjectAcl", of: ann)
+        try edit { try $0.change(account, ann, now: $1) { $0.groups = [group.id] } }
+        try edit { try $0.setSiteHorizon(0, now: $1) }
+        try await east.settle(with: west)
+
+        if hasLedger { east.contents = saved } else { east.contents.nodes = saved.nodes }
+        for number in 0..<backup.edits {
+            try edit { try $0.setPath(Array("/\(number)/".utf8), account: account, name: ann, now: $1) }
+        }
+        #expect(try await east.settle(with: west) == [])
+        for site in [east, west] {
+            let policies = site.users.policies(of: try site.users.user(account, ann))
+            #expect(policies.count { NamedPolicy.mentionsDenial($0.document) } == 3)
+        }
+        // A client can still remove them, also before many other edits.
+        try edit { try $0.change(account, ann, now: $1) { ($0.groups, $0.policies) = ([], []) } }
+        for number in 0..<backup.edits {
+            try edit { try $0.setPath(Array("/later\(number)/".utf8), account: account, name: ann, now: $1) }
+        }
+        try await east.settle(with: west)
+        #expect(west.users.policies(of: try west.users.user(account, ann)) == [])
     }
 
     @Test func namesakesStayApartUntilOneIsDeleted() async throws {

@@ -1,8 +1,9 @@
 /// The credentials that the users file holds, and their makers.
 extension UserFile {
-    /// All access keys and roles.
+    /// All access keys and roles, and the key pairs of a linked site.
     package var credentialRecords: [CredentialRecord] {
         entries.values.filter { !$0.isRemoved }.flatMap { $0.user.credentialRecords }
+            + SiteIdentities(self).credentialRecords
     }
 }
 

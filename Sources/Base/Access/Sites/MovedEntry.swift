@@ -25,7 +25,7 @@ package struct MovedEntry: Codable, Sendable {
     package static func all(in file: UserFile, for caller: UserFile.User) -> (entries: [MovedEntry], hidden: [String]) {
         var (entries, hidden) = ([MovedEntry](), [String]())
         let empty = UserFile(clusterKey: ClusterKey(secret: []))
-        for var user in file.allPrincipals(of: caller.account) {
+        for var user in file.allPrincipals(of: caller.account) where !user.isOfProject {
             guard let shared = SharedEntry(user, in: file) else { continue }
             guard isWithinRights(user, of: caller) else {
                 hidden.append(user.qualifiedName.siteText)
@@ -59,7 +59,7 @@ package struct MovedEntry: Codable, Sendable {
     }
 
     private static func isWithinRights(_ user: UserFile.User, of caller: UserFile.User) -> Bool {
-        guard user.account == caller.account else { return false }
+        guard user.account == caller.account, !user.isOfProject else { return false }
         if user.isOwnAdministrator { return user.name == caller.name }
         return caller.roles.contains(.resellerAdmin) || caller.roles.isSuperset(of: user.roles) && !user.isRoot
     }

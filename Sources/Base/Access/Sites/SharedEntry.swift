@@ -36,9 +36,9 @@ package struct SharedEntry: Hashable, Sendable {
         guard self.name == name else { return nil }
     }
 
-    /// `nil` for what stays at its site: the entries of projects, sign-outs, and the file's own notes.
+    /// `nil` for what stays at its site: suspensions, sign-outs, and the file's own notes.
     init?(_ user: UserFile.User, in file: UserFile) {
-        guard !user.isOfProject, !UserFile.isSuspension(user), user.account != FreedNames.account else { return nil }
+        guard !UserFile.isSuspension(user), user.account != FreedNames.account else { return nil }
         guard user.account != UserFile.revocationAccount else {
             let name = user.shortName
             guard name.starts(with: "id-".utf8) || name.starts(with: "switch-".utf8) else { return nil }
@@ -103,6 +103,13 @@ package struct SharedEntry: Hashable, Sendable {
         var state = SiteState(fields(of: user))
         state.token = user.site?.token
         state.edits = user.siteEdits
+        state.mayDeny = { [self] field, value in
+            var holder = blank
+            holder.set(siteFields: [field: value])
+            // A group that this site lacks may deny anything.
+            return file.hasDenials(holder) || file.groups(of: holder).count < holder.groups.count
+                || holder.versions != nil || holder.terms != nil
+        }
         state.carriesToken = !isRevokedID
         state.stamp = Int(user.changed)
         state.time = state.stamp
@@ -236,7 +243,9 @@ package struct SharedEntry: Hashable, Sendable {
         let isSameName = user.name == present?.name
         guard isSameName || file[user.qualifiedName] == nil else { return false }
         guard SharedEntry(user, in: file) == self else { throw .badName }
-        if let present, !isSameName { try file.remove(account: account, name: present.name, now: now) }
+        if let present, !isSameName {
+            try file.remove(account: account, name: present.name, forwardingTo: user.name, now: now)
+        }
         let keepsTokens = present?.key == user.key && present?.roles == user.roles
         user.changed = file.time(max(now, changed ?? 0), of: user.qualifiedName)
         // This node may only be lagging, and a client's later change on another must win.
@@ -244,7 +253,7 @@ package struct SharedEntry: Hashable, Sendable {
             let freed = file.freed[UserFile.bucket(of: user.qualifiedName)]
             user.changed = max(changed, freed.flatMap { $0.keeps(user.qualifiedName) ? nil : $0.horizon } ?? 0)
         }
-        user.siteEdits = changed == nil ? file.siteEdits(writing: user) : []
+        user.siteEdits = changed == nil ? SiteEdit.all(afterWriting: user, to: file) : []
         try file.putChecked(user, keepsTokens: keepsTokens)
         // Disabling ends tokens and sessions for good, and those are each site's own.
         if kind == .mark, !keepsTokens,

@@ -4,16 +4,13 @@ package struct SiteClaims: Codable, Sendable {
     package var holders: [String: String] = [:]
     /// A digest of MinIO's root credentials; `nil` unless the store is in MinIO's place.
     package let rootKey: Int?
-    /// The IAM users, groups, roles and policies of projects, which stay at their site.
-    package private(set) var projectEntries = 0
 
     package init(_ file: UserFile) {
         let root = file[MinIORootUser.qualifiedName]?.ownRootKey
         rootKey = file.hasHadMinIORoot ? SiteRecord.digest([root?.id, root?.secret]) : nil
         for entry in file.entries.values where !entry.isRemoved && entry.user.account != UserFile.revocationAccount {
             let user = entry.user
-            if user.isOfProject { projectEntries += 1 }
-            guard let shared = SharedEntry(user, in: file) else { continue }
+            guard user.account != SiteIdentities.account, let shared = SharedEntry(user, in: file) else { continue }
             let name = user.provider?.name ?? user.shortName.siteText.lowercased()
             holders["\(user.kind.rawValue) \(user.account.siteText):\(name)"] =
                 user.kind == .policy ? "\(user.created)" : shared.name

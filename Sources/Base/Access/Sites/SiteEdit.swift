@@ -27,18 +27,26 @@ package struct SiteEdit: Equatable, Sendable {
     }
 
     var digest: Int { SiteRecord.digest([line]) }
-}
 
-extension UserFile {
+    /// Such edits are forgotten last, because only they tell the removal of a `Deny` from a backup that lacks it.
+    private var mayEndDenial: Bool { ["group:", "attach:", "policy:"].contains(where: field.hasPrefix) }
+
     /// The edits that an entry has once a client has written it. There are none at a site that was never linked.
-    func siteEdits(writing user: User) -> [SiteEdit] {
-        guard user.site != nil || siteHorizon != nil, let old = entries[user.qualifiedName], !old.isRemoved,
-            let shared = SharedEntry(user, in: self)
+    static func all(afterWriting user: UserFile.User, to file: UserFile) -> [SiteEdit] {
+        guard user.site != nil || file.siteHorizon != nil, let old = file.entries[user.qualifiedName], !old.isRemoved,
+            let shared = SharedEntry(user, in: file)
         else { return user.siteEdits }
         let (before, after) = (shared.fields(of: old.user), shared.fields(of: user))
         let changed = Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
         // A renaming replaces the empty entry that has reserved the name.
         let fields = old.user.created == user.created ? changed : ["name"]
-        return (user.siteEdits + fields.map { SiteEdit(field: $0, time: Int(user.changed)) }).suffix(SiteEdit.limit)
+        var edits = user.siteEdits + fields.map { SiteEdit(field: $0, time: Int(user.changed)) }
+        while edits.count > limit {
+            let spare = edits.indices.first { index in
+                !edits[index].mayEndDenial || edits[(index + 1)...].contains { $0.field == edits[index].field }
+            }
+            edits.remove(at: spare ?? 0)
+        }
+        return edits
     }
 }

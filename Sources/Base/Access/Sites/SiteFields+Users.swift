@@ -44,6 +44,7 @@ extension UserFile.User {
         if !isOwnAdministrator {
             fields = ["name": name, "created": Array("\(created)".utf8), "secret": key, "path": path]
             for role in roles.names { fields["role:\(role)"] = [] }
+            if isOfProject { fields["project"] = [] }
             fields["maker:-"] = makers[[UInt8(ascii: "-")]].map { Array($0.text.utf8) }
         }
         for pair in accessKeys where pair != ownRootKey {
@@ -76,6 +77,7 @@ extension UserFile.User {
             created = fields["created"].flatMap { UInt64($0.siteText) } ?? created
             key = fields["secret"] ?? key
             path = fields["path"] ?? Self.root
+            isOfProject = fields["project"] != nil
             roles = UserRoles(all("role").compactMap { UserRoles(name: $0.name) })
         }
         let keys = all("key").compactMap { AccessKey(anyLine: $0.value) }

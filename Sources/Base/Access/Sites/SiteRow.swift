@@ -19,6 +19,8 @@ package struct SiteState: Sendable {
     package var time = 0
     /// Since the link wrote it, oldest first. Unless `isOrdered`, only the last of each field.
     package var edits: [SiteEdit] = []
+    /// Whether a field with this value can put it under a `Deny`.
+    var mayDeny: @Sendable (_ field: String, _ value: [UInt8]) -> Bool = { _, _ in false }
 
     package init(_ fields: SiteFields?) { self.fields = fields }
 
@@ -122,8 +124,10 @@ package struct SiteRow: Codable, Equatable, Sendable {
         let shown = Self.digests(of: fields)
         for field in Set(shown.keys).union(base.shown.keys).union(edited.keys)
         where shown[field] != base.shown[field] || edited[field] != nil {
+            let isDoubtful = state.birth <= base.stamp && mayHaveLostDenial(state, field)
+            if isDoubtful, fields[field] == nil { continue }
             var register = SiteRecord.Register(
-                fields[field], replacing: base.registers[field], at: edited[field] ?? state.time)
+                fields[field], replacing: isDoubtful ? nil : base.registers[field], at: edited[field] ?? state.time)
             record.merge(register, as: field, resolve)
             register.value = nil
             base.registers[field] = register
@@ -132,6 +136,12 @@ package struct SiteRow: Codable, Equatable, Sendable {
         bases[index] = Base(
             token: state.token, stamp: state.stamp, isConfirmed: true, registers: base.registers, shown: shown,
             lastEdit: state.edits.last?.digest)
+    }
+
+    /// Whether a field that can deny something differs although no client has edited it, as in a restored backup.
+    private func mayHaveLostDenial(_ state: SiteState, _ field: String) -> Bool {
+        guard let value = record[field], state.fields?[field] != value else { return false }
+        return !state.edits.contains { $0.field == field } && state.mayDeny(field, value)
     }
 
     private func baseIndex(of state: SiteState) -> Int? {
@@ -152,7 +162,7 @@ package struct SiteRow: Codable, Equatable, Sendable {
         } else {
             // Without its edits, a backup does not say which of the missing fields were removed.
             let missing = state.token == nil ? [] : Array((record.fields ?? [:]).keys)
-            for field in Array(fields.keys) + missing {
+            for field in Array(fields.keys) + missing.filter({ fields[$0] == nil && !mayHaveLostDenial(state, $0) }) {
                 if let known = record.registers[field], known.value == fields[field] {
                     found.registers[field] = known
                 } else {

@@ -57,7 +57,7 @@ struct SiteLinkCommand: ParsableCommand {
         let notes = notes(own, other, urls: [here, there])
         if !dryRun {
             // The other site comes first, so that a refusal there leaves this one as it is.
-            let offer = SiteOffer(url: here, terms: try link(to: here, own.site).terms, secret: secret)
+            let offer = SiteOffer(url: here, terms: try link(to: here, own.site).terms, secret: secret, to: other)
             let _: Bool = try token.call(.link, offer, at: there, timeout: .seconds(30))
             let agreed = try link(to: there, other.site)
             _ = try options.apply(.changeSettings([SiteLink.setting: agreed.remote.stored]))
@@ -124,10 +124,9 @@ struct SiteLinkCommand: ParsableCommand {
             ("These settings of the clusters differ, and are not shared", settings.sorted()),
         ]
         var notes = lists.filter { !$0.1.isEmpty }.map { "\($0.0):\n\(Self.list($0.1))" }
-        let ofProjects = own.claims.projectEntries + other.claims.projectEntries
         notes.append(
-            "Users of the identity service and their credentials work only at their own site."
-                + (ofProjects > 0 ? " So do \(ofProjects) IAM users, groups, roles and policies of projects." : ""))
+            "The identity service's key pairs and its projects' IAM users work at both sites, and `ringfort doctor` names "
+                + "any that do not. Its passwords, tokens, application credentials and trusts work only at their own.")
         notes.append("Each site's administrator keeps their own password. Their access keys work at both sites.")
         if own.claims.rootKey != other.claims.rootKey {
             notes.append("MinIO's root credentials differ, and each works only at its own site.")

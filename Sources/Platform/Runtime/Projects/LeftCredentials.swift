@@ -10,7 +10,14 @@ package enum LeftCredentials {
     package static func healthCheck(_ identity: IdentityService, users: UserDirectory, clock: WallClock) -> HealthCheck
     {
         HealthCheck("left-credentials", every: .seconds(300)) { outcome in
-            let records = users.users(now: UInt64(clamping: clock.seconds)) { $0.credentialRecords }
+            let file = users.users(now: UInt64(clamping: clock.seconds)) { $0 }
+            // Only the linked site knows whether its users exist.
+            let sites = SiteIdentities(file)
+            let foreign = Set(sites.keyPairs.compactMap(\.credential).flatMap(\.ids))
+            let records = file.credentialRecords.filter { record in
+                foreign.isDisjoint(with: record.ids)
+                    && record.project.flatMap { sites.isEnabled(project: Array($0.utf8)) } == nil
+            }
             let makers = Set(records.flatMap(\.ids).compactMap { CredentialChain.Prefix.user.rest(of: $0) })
             let deleted = try makers.filter { try !identity.userIDs(named: $0).contains($0) }.sorted()
             guard !deleted.isEmpty else { return }

@@ -76,6 +76,11 @@ package final class ProjectAccounts: Sendable {
     /// alone can have such a name too. `isConfirmed`: the administrator says that it was a project's.
     package func obstacle(toPurgingUnknown id: String, isConfirmed: Bool) throws -> String? {
         let account = Array(id.utf8)
+        let isOfOtherSite = users { file in
+            file.siteHorizon != nil
+                && SiteIdentities(file).isEnabled(project: account).map { $0 || file.hasPrincipals(account) } == true
+        }
+        guard !isOfOtherSite else { return "It is a project of the linked site. Purge it there first." }
         // Only a project's account is ever suspended.
         guard !users({ $0.isSuspended(account) }) else { return nil }
         let doubt = "No project with this id is on record, and AUTH_\(id) may be an account of the store alone"
@@ -145,6 +150,8 @@ package final class ProjectAccounts: Sendable {
             guard goesOn() else { return false }
             if try hasBuckets(project) { try set(true, project) } else { empty.insert(project) }
         }
+        // Without the mark, a link would pass the purge on, and bring the other site's copies of the buckets back.
+        guard !users({ SiteIdentities($0).isInUse }) else { return true }
         for project in suspended.subtracting(withUsers).subtracting(occupied)
         where states[project] ?? .deleted == .deleted {
             guard goesOn() else { return false }
@@ -175,7 +182,8 @@ package final class ProjectAccounts: Sendable {
         let suspended = users { $0.suspendedAccounts }.map(Self.text)
         let others = Set(try candidates()).subtracting(users { $0.accountsWithPrincipals }.map(Self.text))
         let states = try identity.projectStates()
-        return try others.union(suspended).filter {
+        let sites = users(SiteIdentities.init)
+        return try others.filter { sites.isEnabled(project: Array($0.utf8)) == nil }.union(suspended).filter {
             try IdentityService.isProjectID($0) && states[$0] ?? .deleted == .deleted && hasBuckets($0)
         }
     }

@@ -132,11 +132,14 @@ package final class CloudAssembly: Sendable {
             assemblies.map(\.holdings) + [accounts.holdings, identity.holdings], accounts,
             service: context.requireService)
         try parts.onStop("project removal", removal.close)
+        let siteKeys = SiteKeys(identity, users: proxy.users, clock: proxy.clock.forStore)
         projectChecks = [
-            removal.healthCheck, accounts.healthCheck,
+            removal.healthCheck, accounts.healthCheck, siteKeys.healthCheck,
             LeftCredentials.healthCheck(identity, users: proxy.users, clock: clock),
         ]
-        accountTasks = try parts.startTasks("project accounts") { try [accounts.chore].start(logger: logger) }
+        accountTasks = try parts.startTasks("project accounts") {
+            try [accounts.chore, siteKeys.chore].start(logger: logger)
+        }
         let services = [service] + assemblies.flatMap(\.services)
         try APIExport.writeIfRequested(services)
         directorySync = try parts.start("directory sync") {

@@ -240,6 +240,12 @@ struct Credentials: Sendable {
         (try? JSONValue(parsing: blob.utf8))?[name]?.string
     }
 
+    /// Of all pairs that can be read.
+    func accessKeys() throws -> [[UInt8]] {
+        let rows = try database.read { try $0.rows("SELECT blob FROM credential WHERE type = 'ec2' AND \(Self.isShown)") }
+        return rows.compactMap { try? open($0) }.compactMap { Self.member("access", of: $0) }.map { Array($0.utf8) }
+    }
+
     /// The id that its `CredentialChain` has.
     func id(ofPair row: SQLRow) -> String {
         let access = (try? open(row)).flatMap { Self.member("access", of: $0) } ?? row.text("id") ?? ""

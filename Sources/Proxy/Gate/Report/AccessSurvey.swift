@@ -208,6 +208,16 @@ package struct AccessSurvey {
                 add(principal, isNotable: hasAccess && manages != nil)
             }
         }
+        for (index, identity) in SiteIdentities(users).keyPairs.enumerated() where !isFull {
+            guard mayGoOn(count + index) else { return addUnchecked("The linked site's key pairs: the time was up.") }
+            guard let signer = Signer.standIn(for: identity, in: users), let id = identity.credential?.id else {
+                continue
+            }
+            add(
+                Principal(
+                    kind: "key pair", name: id, grants: probe(requester(signer)).grants(through: [.s3]),
+                    notes: ["Of \(identity.displayName) at the linked site."]))
+        }
     }
 
     private mutating func principals(of entry: UserFile.User) -> [(principal: Principal, manages: String?)] {
@@ -229,7 +239,7 @@ package struct AccessSurvey {
         }
         let ownProbe = probe(requester)
         own.grants = ownProbe.grants(through: [.s3, .swift])
-        if UserLocks.isDisabled(entry, in: users) || users.isSuspended(entry.account) {
+        if UserLocks.isDisabled(entry, in: users) || users.isSuspendedAtAnySite(entry.account) {
             own.notes = ["Disabled or suspended: these rights return when that ends."]
         }
         var others: [Principal] = []

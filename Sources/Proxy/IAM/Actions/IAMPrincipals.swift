@@ -28,10 +28,12 @@ enum IAMPrincipals {
         guard name == old.shortName || permit.users.siteHorizon == nil else {
             throw IAMError.invalidInput("A \(kind.rawValue) cannot be renamed while the site is linked to another.")
         }
+        let forwards = permit.isUpgradeFinished
         try await permit.edit { users, now throws(UserFile.Failure) in
             guard users.principal(kind, name, of: old.account)?.name ?? old.name == old.name else { throw .userExists }
-            if let path { try users.setPath(path, account: old.account, name: old.name, now: now) }
-            if name != old.shortName { try users.rename(account: old.account, name: old.name, to: name, now: now) }
+            if let path, path != old.path { try users.setPath(path, account: old.account, name: old.name, now: now) }
+            guard name != old.shortName else { return }
+            try users.rename(account: old.account, name: old.name, to: name, forwards: forwards, now: now)
         }
         return .empty
     }

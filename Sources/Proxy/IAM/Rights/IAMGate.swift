@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import HTTPServer
 import NIOCore
 import Proxy
@@ -156,6 +157,7 @@ struct IAMPermit {
     /// As they are now.
     var users: UserFile { request.gateway.users.users(now: request.gateway.now()) { $0 } }
 
+    var isUpgradeFinished: Bool { request.cluster.formats >= .release1Point1 }
     var ledger: CredentialLedger { request.gateway.users.ledger }
     /// The caller's credential, which is stored with a new key or role.
     var maker: CredentialChain? { request.recordedMaker }

@@ -13,6 +13,8 @@ package struct SiteDesk {
 
     private static let wrongToken = OperationError(.forbidden, "the token has expired, or is not from this site")
     private static let notLinked = OperationError(.forbidden, "it is not linked with this site")
+    private static let replay = OperationError(
+        .forbidden, "it has had this request to link already, or a later one. Run `ringfort site link` again")
     private static let ownRequest = OperationError(
         .forbidden, "the request has come back to the site that sent it, so the link's URL leads to the wrong site")
 
@@ -67,9 +69,16 @@ package struct SiteDesk {
             let (bound, file) = (
                 NIOLoopBound(loop, eventLoop: loop.eventLoop), users.users(now: exchange.seconds) { $0 }
             )
-            return try reply(
-                await loop.onWorker { [cluster] in try SiteSurvey(bound, users: file, settings: cluster.settings()) })
-        case .link: try await change(to: try setting(for: read(SiteOffer.self)))
+            var survey = try await loop.onWorker { [cluster] in
+                try SiteSurvey(bound, users: file, settings: cluster.settings())
+            }
+            survey.lastOffer = try await SiteLedger.lastOffer(loop)
+            return try reply(survey)
+        case .link:
+            let offer = try read(SiteOffer.self)
+            let value = try setting(for: offer)
+            guard try await exchange.ledger.accept(offer) else { throw Self.replay }
+            try await change(to: value)
         case .unlink:
             _ = try read(Bool.self)
             try await change(to: "")

@@ -73,6 +73,8 @@ package final class SiteExchange {
 
     private func step(_ item: some SiteItem, after message: Message?) async throws -> Message {
         let bucket = item as? SiteBucket
+        // The other site tries again quietly.
+        if let bucket, isSuspended(bucket.table.account) { throw OperationError.contended }
         bucket?.other = message?.copy
         let outcome = try await ledger.advance(item, merging: message?.record)
         if message != nil { try await ledger.report(outcome.problem, of: item.name, title: item.title(outcome.record)) }
@@ -81,6 +83,15 @@ package final class SiteExchange {
         return Message(
             name: item.name, record: outcome.record, copy: try await bucket?.describeCopy(),
             isPresent: outcome.isPresent, isWhole: outcome.problem == nil && !awaitsCopy)
+    }
+
+    /// The buckets and settings of a suspended account rest at both sites, so that its purge does not reach the other.
+    func isSuspended(_ account: [UInt8]) -> Bool {
+        if account.starts(with: StorageAccount.resellerPrefix) {
+            return users.isSuspended(storageAccount: account, now: seconds)
+        }
+        // A service account ends with its project's id.
+        return users.users(now: seconds) { $0.isSuspendedAtAnySite(account.suffix(32)) }
     }
 
     // MARK: Responding

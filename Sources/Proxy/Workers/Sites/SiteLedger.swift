@@ -43,6 +43,7 @@ package struct SiteStatus: Codable, Equatable, Sendable {
 final class SiteLedger: SiteRows {
     static let container = "site"
     fileprivate static let statusName = "status"
+    private static let offerName = "offer"
     /// No client can name a key with a zero byte.
     private static let keyName = [0] + Array("site ledger".utf8)
     private static let maxNamesakes = 100
@@ -84,6 +85,21 @@ final class SiteLedger: SiteRows {
         return try await objects.list(prefix: prefix, after: "", limit: Self.maxNamesakes).map {
             stem + String(decoding: $0.name.dropFirst(prefix.utf8.count), as: UTF8.self)
         }
+    }
+
+    // MARK: Offers
+
+    /// The id of the link that another site has offered last, if any has.
+    static func lastOffer(_ loop: ProxyLoop) async throws -> String? {
+        guard try await OwnObjects.firstPolicy(loop, container: container) != nil else { return nil }
+        return try await SiteLedger(loop).objects.get(offerName).map { String(buffer: $0) }
+    }
+
+    /// Returns false unless the offer is the first since its survey, at any node.
+    func accept(_ offer: SiteOffer) async throws -> Bool {
+        try await objects.put(
+            Self.offerName, [ByteBuffer(string: offer.id)], replacing: offer.follows.map { ByteBuffer(string: $0) },
+            reserveAccess: .limited)
     }
 
     // MARK: For operators

@@ -10,6 +10,8 @@ package struct SiteSurvey: Codable, Sendable {
     package let site: String
     /// The site that it is linked with.
     package let peer: String?
+    /// See `SiteLedger.lastOffer`. Only a survey that another site has asked for has it.
+    var lastOffer: String?
     package let isUpgraded: Bool
     /// The digests of the cluster's settings that clients notice, by name.
     package let settings: [String: Int]
@@ -69,8 +71,11 @@ package struct SiteOffer: Codable, Sendable {
     package let url: String
     package let terms: SiteLink.Terms
     package let id, secret: String
+    /// The receiver's last offer at the time of the survey. So an offer counts once, and not after a later one.
+    let follows: String?
 
-    package init(url: String, terms: SiteLink.Terms, secret: SiteSecret) {
+    package init(url: String, terms: SiteLink.Terms, secret: SiteSecret, to receiver: SiteSurvey) {
+        follows = receiver.lastOffer
         self.url = url
         self.terms = terms
         (id, self.secret) = (secret.id, secret.secret)

@@ -125,7 +125,9 @@ final class SiteUserSync {
         nextReview = loop.eventLoop.now + Self.reviewInterval
         let conflicts = try await exchange.ledger.conflicts()
         guard !conflicts.isEmpty else { return }
-        _ = try await exchange.run(conflicts[round % conflicts.count].name, over: link)
+        do { _ = try await exchange.run(conflicts[round % conflicts.count].name, over: link) } catch {
+            guard error as? OperationError == .contended else { throw error }
+        }
     }
 
     private func setHorizon(_ time: UInt64?) async throws {

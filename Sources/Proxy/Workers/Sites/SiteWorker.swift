@@ -195,8 +195,7 @@ package final class SiteWorker: @unchecked Sendable {
     ) async throws -> Bool {
         let exchange = SiteExchange(loop, users)
         let stem = SiteBucket.name(table.account, table.container, id: [])
-        // A purge must not reach the other site.
-        guard !users.isSuspended(storageAccount: table.account, now: exchange.seconds) else { return false }
+        guard !exchange.isSuspended(table.account) else { return false }
         guard !table.container.isEmpty else { return try await exchange.run(stem, over: link) }
         let head = state.isLive && state.head?.isRetired == false ? state.head : nil
         guard head?.isBeingRecovered != true, TransferMark(of: head) == nil else { return false }
