@@ -43,6 +43,8 @@ package final class CloudSession {
     private static let signInTimeout = Duration.seconds(20)
     /// By default, longer than the image service takes to read a publisher's index and checksums.
     package var idleTimeout = Duration.seconds(120)
+    /// Where names are looked up and lists are taken from. The token stays that of `project`.
+    package var scope = ProjectScope.own
 
     /// Signs in.
     ///

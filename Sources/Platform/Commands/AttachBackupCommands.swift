@@ -34,7 +34,7 @@ extension ServerBackupCommand {
             discussion: "Example: ringfort server backup attach web monday --disk vdb")
 
         @OptionGroup var options: AttachOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try options.attach(with: AttachedBackupClient($0, .backup)) } }
     }
@@ -46,7 +46,7 @@ extension ServerBackupCommand {
             discussion: "Example: ringfort server backup detach web")
 
         @OptionGroup var options: DetachOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try options.detach(with: AttachedBackupClient($0, .backup)) } }
     }
@@ -60,7 +60,7 @@ extension ServerSnapshotCommand {
             discussion: "Example: ringfort server snapshot attach web before-upgrade --disk vdb")
 
         @OptionGroup var options: AttachOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try options.attach(with: AttachedBackupClient($0, .snapshot)) } }
     }
@@ -72,7 +72,7 @@ extension ServerSnapshotCommand {
             discussion: "Example: ringfort server snapshot detach web")
 
         @OptionGroup var options: DetachOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try options.detach(with: AttachedBackupClient($0, .snapshot)) } }
     }
@@ -92,7 +92,7 @@ struct VolumeBackupCommand: ParsableCommand {
 
         @Argument(help: "The name or id of the server that gets it.", completion: .names(.server)) var server: String
         @Argument(help: "The volume backup's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { try AttachedBackupClient($0, .volumeBackup).attach(volumeBackup: name, to: server) }
@@ -106,7 +106,7 @@ struct VolumeBackupCommand: ParsableCommand {
             discussion: "Example: ringfort volume backup detach web")
 
         @OptionGroup var options: DetachOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try options.detach(with: AttachedBackupClient($0, .volumeBackup)) } }
     }

@@ -17,7 +17,7 @@ struct ImageCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
             abstract: "List the project's images and the public ones.", discussion: "Example: ringfort image list")
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ProjectImages($0, log: ProgressLog()).list() } }
     }
@@ -28,7 +28,7 @@ struct ImageCommand: ParsableCommand {
             abstract: "Delete images. Their servers and volumes stay. At a terminal, asks first.",
             discussion: "Example: ringfort image delete installer")
         @Argument(help: "The images' names or ids.", completion: .names(.image)) var images: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {

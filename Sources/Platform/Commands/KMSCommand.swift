@@ -12,7 +12,7 @@ struct KMSCommand: ParsableCommand {
 
     struct Target: ParsableArguments {
         @Argument(help: "The key's name or id.") var key: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func perform(_ action: KeyClient.Action) throws { try cloud.run { try KeyClient($0).perform(action, on: key) } }
     }
@@ -31,10 +31,9 @@ struct KMSCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
             abstract: "List your project's keys.", discussion: "Example: ringfort kms list --json")
-        @OptionGroup var cloud: CloudAccessOptions
-        @Flag(help: "List the keys of all projects. For administrators.") var allProjects = false
+        @OptionGroup var cloud: ScopedAccessOptions
 
-        func run() throws { try cloud.run { try KeyClient($0).list(allProjects: allProjects) } }
+        func run() throws { try cloud.run { try KeyClient($0).list() } }
     }
 
     struct Disable: ParsableCommand {

@@ -27,7 +27,6 @@ struct RestoreOptions: ParsableArguments {
             "The project of the new server or volume. Defaults to the old server's. For administrators.",
             valueName: "name"))
     var toProject: String?
-    @OptionGroup var projects: ProjectScopeOptions
 
     func validate() throws {
         guard newServer == nil || newVolume == nil && disk.isEmpty else {
@@ -47,7 +46,7 @@ struct RestoreOptions: ParsableArguments {
         _ kind: RestorePointKind, _ name: String?, of server: String, in session: CloudSession,
         skipsDamage: Bool = false
     ) throws -> CommandResult {
-        let client = RestorePointClient(session, kind, in: try projects.scope(in: session))
+        let client = RestorePointClient(session, kind)
         // A mistyped name must not roll back another project's server.
         let point = try client.find(name, of: server, orElsewhere: (newServer ?? newVolume) != nil)
         if let newServer {

@@ -23,7 +23,7 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The backup's name. Defaults to one with the time.") var name: String?
         @Option(help: "A description.") var description: String?
         @Option(help: "A backup target, or local for this store. Defaults to the default target.") var target: String?
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run {
@@ -40,11 +40,10 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
         var server: String?
-        @OptionGroup var projects: ProjectScopeOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
-            try cloud.run { try RestorePointClient($0, .backup, in: projects.scope(in: $0)).list(of: server) }
+            try cloud.run { try RestorePointClient($0, .backup).list(of: server) }
         }
     }
 
@@ -59,7 +58,7 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The backup's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var options: RestoreOptions
         @Flag(help: "With --new-volume: write zeros for damaged chunks, and name them.") var skipDamaged = false
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func validate() throws {
             guard !skipDamaged || options.newVolume != nil else {
@@ -82,7 +81,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id. Defaults to the newest.") var name: String?
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { session in
@@ -100,7 +99,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { session in
@@ -118,7 +117,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { session in
@@ -138,7 +137,7 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The backup's name or id.") var name: String
         @Flag(help: "For administrators: forget it if deleting it at its target fails.") var force = false
         @OptionGroup var confirmation: Confirmation
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { session in
@@ -159,8 +158,7 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String?
         @Argument(help: "The backup's name or id.") var name: String?
         @Option(help: "Forget all of the project's backups at this target.") var target: String?
-        @OptionGroup var projects: ProjectScopeOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func validate() throws {
             guard target == nil ? name != nil : server == nil else {
@@ -170,7 +168,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         func run() throws {
             try cloud.run { session in
-                let client = try RestorePointClient(session, .backup, in: projects.scope(in: session))
+                let client = RestorePointClient(session, .backup)
                 let named = try server.map { [try client.find(name, of: $0)] }
                 return try client.forget(named ?? target.map(client.all) ?? [])
             }

@@ -12,10 +12,9 @@ extension ServerCommand {
             abstract: "List the project's servers.",
             discussion: "Example: ringfort server list")
 
-        @OptionGroup var projects: ProjectScopeOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
-        func run() throws { try cloud.run { try ServerReports($0).list(in: projects.scope(in: $0)) } }
+        func run() throws { try cloud.run { try ServerReports($0).list() } }
     }
 
     struct Show: ParsableCommand {
@@ -25,7 +24,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server show web")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerReports($0).show(server) } }
     }
@@ -41,7 +40,7 @@ extension ServerCommand {
                 """)
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Argument(help: "After --: options for ssh, and a command.") var arguments: [String] = []
         @Option(help: "The login user. Defaults to that of the launch, then to the image's, then to root.") var user:
             String?
@@ -63,7 +62,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server console web")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Flag(help: "Print what the guest has written so far, and exit.") var log = false
         @Flag(help: "Print a link that shows its screen in a browser, and exit.") var screen = false
 

@@ -12,7 +12,7 @@ extension ServerCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The new name.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerChanges(of: server, $0, log: ProgressLog()).rename(to: name) } }
     }
@@ -25,7 +25,7 @@ extension ServerCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The name of the copy.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerChanges(of: server, $0, log: ProgressLog()).clone(as: name) } }
     }
@@ -40,7 +40,7 @@ extension ServerCommand {
         @Option(help: ArgumentHelp("The new host. Defaults to the scheduler's choice.", valueName: "host"))
         var to: String?
         @Flag(help: "Shut the guest down, and boot it on the new host.") var restart = false
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { try ServerChanges(of: server, $0, log: ProgressLog()).migrate(to: to, restarting: restart) }

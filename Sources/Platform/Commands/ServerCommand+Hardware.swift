@@ -16,7 +16,7 @@ extension ServerCommand {
                 """)
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @OptionGroup var size: SizeOptions
         @Option(help: "A flavor's name or id, instead of sizes.", completion: .names(.flavor)) var flavor: String?
         @Flag(help: "Keep the new size after an interrupted resize.") var confirm = false
@@ -48,7 +48,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server attach web --volume data --size 10GiB")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Option(help: "A volume's name or id.", completion: .names(.volume)) var volume: String?
         @Option(
             help: "Create the volume with this size if it is missing. A bare number is in GiB.",
@@ -86,7 +86,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server detach web --volume data")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Option(help: "A volume's name, id or device.", completion: .names(.volume)) var volume: String?
         @Option(help: "A CD's image or device, as `server show` has it.", completion: .names(.image)) var cd: String?
 

@@ -20,7 +20,7 @@ extension ServerCommand {
         @Argument(help: ServerCommand.portsHelp) var ports: [String]
         @Option(help: ArgumentHelp("Only for this address or network. Defaults to anywhere.", valueName: "cidr"))
         var from: String?
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { try ServerFirewall(of: server, $0, log: ProgressLog()).open(ports, from: from) }
@@ -35,7 +35,7 @@ extension ServerCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: ServerCommand.portsHelp) var ports: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerFirewall(of: server, $0, log: ProgressLog()).close(ports) } }
     }
@@ -56,7 +56,7 @@ struct ServerAddressCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "A free floating IP of the project. Defaults to the server's last one, or another.")
         var address: String?
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerAddressing(of: server, $0, log: ProgressLog()).attach(address) } }
     }
@@ -70,7 +70,7 @@ struct ServerAddressCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Flag(help: "Give them back to the external network. Another project may get them.") var release = false
         @OptionGroup var confirmation: Confirmation
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { session in

@@ -11,7 +11,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server start web")
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws { try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).start() } }
     }
@@ -23,7 +23,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server stop web")
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Flag(help: "Cut the power instead of asking the guest.") var hard = false
 
         func run() throws { try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).stop(hard: hard) } }
@@ -36,7 +36,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server reboot web")
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Flag(help: "Cut the power instead of asking the guest.") var hard = false
 
         func run() throws {
@@ -51,7 +51,7 @@ extension ServerCommand {
             discussion: "Example: ringfort server delete web-1 web-2")
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {

@@ -29,7 +29,7 @@ struct ServerCommand: ParsableCommand {
                 """)
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Option(help: ServerCommand.timeHelp) var to: String?
         @Option(help: "Rewind only this disk, such as vdb. Can be repeated.") var disk: [String] = []
         @Option(
@@ -62,7 +62,7 @@ struct ServerCommand: ParsableCommand {
             discussion: "Example: ringfort server grow web --size 40")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @Option(help: "The new size. A bare number is in GiB.", transform: { try Int($0) ?? SizeOptions.gibibytes($0) })
         var size: Int
         @OptionGroup var confirmation: Confirmation

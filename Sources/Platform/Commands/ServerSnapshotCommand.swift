@@ -18,7 +18,7 @@ struct ServerSnapshotCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name. Defaults to one with the time.") var name: String?
         @Option(help: "A description.") var description: String?
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run {
@@ -34,11 +34,10 @@ struct ServerSnapshotCommand: ParsableCommand {
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
         var server: String?
-        @OptionGroup var projects: ProjectScopeOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
-            try cloud.run { try RestorePointClient($0, .snapshot, in: projects.scope(in: $0)).list(of: server) }
+            try cloud.run { try RestorePointClient($0, .snapshot).list(of: server) }
         }
     }
 
@@ -52,7 +51,7 @@ struct ServerSnapshotCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var options: RestoreOptions
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
 
         func run() throws {
             try cloud.run { try options.restore(.snapshot, name, of: server, in: $0) }
@@ -67,7 +66,7 @@ struct ServerSnapshotCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name or id.") var name: String
-        @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var cloud: ScopedAccessOptions
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {

@@ -7,10 +7,9 @@ struct VolumeListCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the project's volumes.", discussion: "Example: ringfort volume list")
 
-    @OptionGroup var projects: ProjectScopeOptions
-    @OptionGroup var cloud: CloudAccessOptions
+    @OptionGroup var cloud: ScopedAccessOptions
 
-    func run() throws { try cloud.run { try ProjectVolumes($0, log: ProgressLog()).list(in: projects.scope(in: $0)) } }
+    func run() throws { try cloud.run { try ProjectVolumes($0, log: ProgressLog()).list() } }
 }
 
 /// `ringfort volume delete`
@@ -21,7 +20,7 @@ struct VolumeDeleteCommand: ParsableCommand {
         discussion: "Example: ringfort volume delete data")
 
     @Argument(help: "The volumes' names or ids.", completion: .names(.volume)) var volumes: [String]
-    @OptionGroup var cloud: CloudAccessOptions
+    @OptionGroup var cloud: ScopedAccessOptions
     @OptionGroup var confirmation: Confirmation
 
     func run() throws {

@@ -10,7 +10,7 @@ struct VolumeRewindCommand: ParsableCommand {
         discussion: "Example: ringfort volume rewind data --to '10m ago' --name before-the-mistake")
 
     @Argument(help: "The volume's name or id.", completion: .names(.volume)) var volume: String
-    @OptionGroup var cloud: CloudAccessOptions
+    @OptionGroup var cloud: ScopedAccessOptions
     @Option(help: ServerCommand.timeHelp) var to: String?
     @Option(help: "The name of the new volume.") var name: String?
 

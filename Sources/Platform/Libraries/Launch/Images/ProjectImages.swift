@@ -15,10 +15,15 @@ package struct ProjectImages {
         self.log = log
     }
 
+    /// The filter for the images of the session's scope.
+    private var owned: [(name: String, value: String)] {
+        session.scope == .all ? [("visibility", "all")] : [("owner", session.scope.projectID ?? session.project)]
+    }
+
     /// The images that `launch` finds by name, and the project's hidden ones, such as the catalog's earlier builds.
     package func list() throws -> CommandResult {
-        let visible = try all(where: [("owner", session.project)]) + all(where: [("visibility", "public")])
-        let hidden = try all(where: [("owner", session.project), ("os_hidden", "true")])
+        let visible = try all(where: owned) + all(where: [("visibility", "public")])
+        let hidden = try all(where: owned + [("os_hidden", "true")])
         let hiddenIDs = Set(hidden.map(\.id))
         var seen: Set<String> = []
         let images = (visible + hidden).filter { seen.insert($0.id).inserted }.sorted {
@@ -34,11 +39,13 @@ package struct ProjectImages {
                 "id": .string(image.id), "name": JSONValue(image.name), "status": .string(image.status),
                 "format": JSONValue(image.diskFormat), "size_bytes": image.size.stored,
                 "visibility": .string(image.visibility), "hidden": .bool(hiddenIDs.contains(image.id)),
+                "project_id": JSONValue(image.owner),
             ]
         }
-        return CommandResult(
-            ["images": .array(views)], table: [["NAME", "STATUS", "FORMAT", "SIZE", "VISIBILITY", "ID"]] + rows,
-            notes: [])
+        let table = try session.table(
+            [["NAME", "STATUS", "FORMAT", "SIZE", "VISIBILITY", "ID"]] + rows,
+            ownedBy: images.map { $0.owner ?? "-" }, in: session.scope)
+        return CommandResult(["images": .array(views)], table: table, notes: [])
     }
 
     /// Finds every image before it calls `confirm`.
@@ -46,7 +53,9 @@ package struct ProjectImages {
         guard names.count <= Self.maxDeleted else { throw LaunchError("name at most \(Self.maxDeleted) images") }
         var seen: Set<String> = []
         let images = try names.map { try find($0) }.filter { seen.insert($0.id).inserted }
-        for image in images { log.step("To be deleted: \(image.title) (\(image.id))") }
+        for image in images {
+            log.step("To be deleted: \(image.title) (\(image.id))\(try session.mention(image.owner))")
+        }
         try confirm("Delete?")
         var failures: [String] = []
         for image in images {
@@ -59,13 +68,13 @@ package struct ProjectImages {
         return CommandResult(["images": .array(views)], lines: images.map { "\($0.title) is deleted." })
     }
 
-    /// A name never stands for another project's image, which an administrator could delete.
+    /// Outside the session's scope, a name stands for no image, although an administrator could delete it.
     private func find(_ name: String) throws -> CloudImage {
         if UUIDText.isOne(name), let image = try session.imageIfVisible(name) { return image }
-        let found = try all(where: [("owner", session.project), ("name", name)]).filter { $0.name == name }
-        guard let image = found.first else { throw LaunchError("the project has no image \(name)") }
-        guard found.count == 1 else {
-            throw LaunchError("several images are named \(name); use an id: \(found.map(\.id).joined(separator: ", "))")
+        let found = try all(where: owned + [("name", name)]).filter { $0.name == name }
+        let id = try found.isEmpty ? nil : session.choose(name, among: found.map { ($0.id, $0.name, $0.owner ?? "-") }, "image")
+        guard let image = found.first(where: { $0.id == id }) else {
+            throw LaunchError("\(session.scope == .all ? "no project has an" : "the project has no") image \(name)")
         }
         return image
     }

@@ -19,8 +19,8 @@ package struct KeyClient {
         result(try session.submit(.keyManager, "POST", "/v1/keys", CreateKeyRequest { $0.name = name }).view())
     }
 
-    package func list(allProjects: Bool) throws -> CommandResult {
-        let keys = try all(allProjects ? [("all_projects", "true")] : [])
+    package func list() throws -> CommandResult {
+        let (keys, allProjects) = (try all([]), session.scope == .all)
         let rows = keys.map(\.view).map { key -> [String] in
             let facts = [key.name ?? "-", key.id, key.usage.rawValue, "\(key.versions)", state(of: key)]
             return allProjects ? facts + [key.projectID] : facts
@@ -89,23 +89,24 @@ package struct KeyClient {
 
     private func all(_ filter: [(name: String, value: String)]) throws -> [Received<KeyView>] {
         var keys: [Received<KeyView>] = []
+        let scope: [(name: String, value: String)] = session.scope == .own ? [] : [("all_projects", "true")]
         while true {
-            let query = filter + [("limit", "\(Self.pageSize)"), ("offset", "\(keys.count)")]
+            let query = scope + filter + [("limit", "\(Self.pageSize)"), ("offset", "\(keys.count)")]
             let page = try session.get([Received<KeyView>].self, .keyManager, CloudSession.target("/v1/keys", query))
             keys += page
-            if page.count < Self.pageSize { return keys }
+            if page.count < Self.pageSize { return keys.filter { session.scope.includes($0.view.projectID) } }
         }
     }
 
     private func path(of key: String) throws -> String {
         if let id = key.split(separator: "/").last?.lowercased(), UUIDText.isOne(id) { return "/v1/keys/\(id)" }
-        let found = try all([("name", key)]).map { (id: $0.view.id, name: $0.view.name) }
+        let found = try all([("name", key)]).map { (id: $0.view.id, name: $0.view.name, project: $0.view.projectID) }
         // The key manager knows the other spellings, such as ARNs.
         let spelled = "/v1/keys/" + RequestTarget.encoded(key)
-        if found.isEmpty, let view = try session.ifFound({ try session.get(KeyView.self, .keyManager, spelled) }) {
+        if found.isEmpty, session.scope == .own, let view = try session.ifFound({ try session.get(KeyView.self, .keyManager, spelled) }) {
             return "/v1/keys/\(view.id)"
         }
-        return try "/v1/keys/" + CloudSession.choose(key, among: found, "key")
+        return try "/v1/keys/" + session.choose(key, among: found, "key")
     }
 
     private func state(of key: KeyView) -> String {

@@ -36,9 +36,11 @@ package struct AttachedBackupClient {
     package func attach(volumeBackup name: String, to server: String) throws -> CommandResult {
         var id = BackupID(name.lowercased())
         if !UUIDText.isOne(name) {
-            let query = VolumeBackupQuery { $0.name = [name] }
-            let listed = try session.get([VolumeDataSummary<BackupView>].self, .volume, "/backups", query)
-            id = try CloudSession.choose(name, among: listed.map { ($0.id, $0.name) }, "volume backup")
+            var query = VolumeBackupQuery { $0.name = [name] }
+            if session.scope != .own { query.list.allTenants = true }
+            if let project = session.scope.projectID { query.projectID = [project] }
+            let listed = try session.get([BackupView].self, .volume, "/backups/detail", query)
+            id = try session.choose(name, among: listed.map { ($0.id, $0.name, $0.projectID) }, "volume backup")
         }
         return try attach(id.text, devices: [nil], to: session.serverID(server))
     }

@@ -10,22 +10,29 @@ extension CloudSession {
     /// The work goes on while a node restarts, so the command does too.
     private static let maxOutage = Duration.seconds(300)
 
-    func servers(named name: String, in scope: ProjectScope = .own) throws -> [ServerSummary] {
+    func servers(named name: String, in scope: ProjectScope) throws -> [ServerView] {
         var query = LaunchCompute.query(for: name)
         query.look(in: scope)
-        return try get([ServerSummary].self, .compute, "/servers", query).filter { $0.name == name }
+        return try get([ServerView].self, .compute, "/servers/detail", query).filter { $0.name == name }
     }
 
-    func serverID(_ server: String, in scope: ProjectScope = .own) throws -> ServerID {
+    func serverID(_ server: String, in other: ProjectScope? = nil) throws -> ServerID {
         guard !UUIDText.isOne(server) else { return ServerID(server.lowercased()) }
-        return try Self.choose(server, among: servers(named: server, in: scope).map { ($0.id, $0.name) }, "server")
+        let found = try servers(named: server, in: other ?? scope)
+        return try choose(server, among: found.map { ($0.id, $0.name, $0.projectID) }, "server")
     }
 
-    func volumeID(_ volume: String) throws -> VolumeID {
+    func volumeID(_ volume: String, in other: ProjectScope? = nil) throws -> VolumeID {
         guard !UUIDText.isOne(volume) else { return VolumeID(volume.lowercased()) }
-        let query = VolumeQuery { $0.name = [volume] }
-        let listed = try get([VolumeDataSummary<VolumeView>].self, .volume, "/volumes", query)
-        return try Self.choose(volume, among: listed.map { ($0.id, $0.name) }, "volume")
+        let found = try volumes(named: volume, in: other ?? scope)
+        return try choose(volume, among: found.map { ($0.id, $0.name, $0.projectID ?? project) }, "volume")
+    }
+
+    func volumes(named name: String, in scope: ProjectScope) throws -> [VolumeView] {
+        var query = VolumeQuery { $0.name = [name] }
+        query.look(in: scope)
+        return try get([VolumeView].self, .volume, "/volumes/detail", query)
+            .filter { $0.name == name && $0.projectID != VolumeClient.serverDiskProject }
     }
 
     /// `nil` if the response is 404.

@@ -9,9 +9,9 @@ package struct RestorePointClient {
     private let scope: ProjectScope
     private let log = ProgressLog()
 
-    /// - Parameter scope: where it looks for servers and their snapshots or backups.
-    package init(_ session: CloudSession, _ kind: RestorePointKind, in scope: ProjectScope = .own) {
-        self.scope = scope
+    /// - Parameter scope: where it looks for servers and their snapshots or backups. Defaults to the session's.
+    package init(_ session: CloudSession, _ kind: RestorePointKind, in scope: ProjectScope? = nil) {
+        self.scope = scope ?? session.scope
         self.session = session
         self.kind = kind
     }
@@ -280,7 +280,7 @@ package struct RestorePointClient {
 
     /// Whether a server has or had this name. An id is looked up in every project anyway.
     private func isKnown(_ server: String) throws -> Bool {
-        try UUIDText.isOne(server) || !session.servers(named: server).isEmpty || !points(ofServersNamed: server).isEmpty
+        try UUIDText.isOne(server) || !session.servers(named: server, in: scope).isEmpty || !points(ofServersNamed: server).isEmpty
     }
 
     private func projectID(_ project: String) throws -> String {

@@ -52,7 +52,8 @@ package struct ServerActions {
             var losses =
                 (server.bootsFromVolume ? [] : ["its root disk"]) + volumes.map { "the volume \($0.name)" }
             losses += snapshots.map { "the snapshot \($0.view.name)" }
-            log.step("To be deleted: " + (["\(server.name) (\(server.id))"] + losses).joined(separator: ", "))
+            let title = "\(server.name) (\(server.id))\(try session.mention(server.projectID))"
+            log.step("To be deleted: " + ([title] + losses).joined(separator: ", "))
         }
         try confirm("Delete?")
         try forEach(servers) { server in

@@ -66,6 +66,7 @@ package struct ServerChanges {
     private func requireUnused(_ name: String) throws {
         guard (1...255).contains(name.unicodeScalars.count), name == name.printable, name.first != " ", name.last != " "
         else { throw LaunchError("a name has 1 to 255 printable characters, without spaces at its ends") }
-        guard try session.servers(named: name).isEmpty else { throw LaunchError("a server named \(name) exists") }
+        let namesakes = try session.servers(named: name, in: session.scope(of: server.projectID))
+        guard namesakes.isEmpty else { throw LaunchError("a server named \(name) exists") }
     }
 }

@@ -50,7 +50,7 @@ package struct ServerDrives {
             }
             if existing.isEmpty { _ = try createVolume(named: name, size: size) }
         }
-        return try attach(session.volumeID(name), asCD: false)
+        return try attach(session.volumeID(name, in: session.scope(of: server.projectID)), asCD: false)
     }
 
     /// Puts a copy of an ISO image into a CD drive. The copy is deleted with the server.
@@ -112,14 +112,18 @@ package struct ServerDrives {
     }
 
     private func volumes(named name: String) throws -> [VolumeView] {
-        try session.get([VolumeView].self, .volume, "/volumes/detail", VolumeQuery { $0.name = [name] })
-            .filter { $0.name == name && $0.status != .deleting }
+        try session.volumes(named: name, in: session.scope(of: server.projectID)).filter { $0.status != .deleting }
     }
 
     /// Returns its id, once it is available.
     private func createVolume(named name: String, size: Int, copying image: ImageID? = nil, isCD: Bool = false) throws
         -> VolumeID
     {
+        guard server.projectID == session.project else {
+            throw LaunchError(
+                "\(server.name) is\(try session.mention(server.projectID)), but a new volume would belong to yours; "
+                    + "sign in to that project, or attach one of its volumes")
+        }
         log.step("Creating the volume \(name)")
         var request = NewVolume(name: name, size: size)
         request.imageID = image

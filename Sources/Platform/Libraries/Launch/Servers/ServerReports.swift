@@ -9,7 +9,8 @@ package struct ServerReports {
     package init(_ session: CloudSession) { self.session = session }
 
     /// A row for each server.
-    package func list(in scope: ProjectScope) throws -> CommandResult {
+    package func list() throws -> CommandResult {
+        let scope = session.scope
         let servers = try session.allServers(in: scope)
         let hardware = try session.hardware(of: servers.map(\.id))
         let rows = servers.map { server -> [String] in
@@ -52,6 +53,7 @@ package struct ServerReports {
         facts += [
             ("Image", try server.imageID.map { try session.imageIfVisible($0.text)?.title ?? $0.text }),
             ("Key pair", server.keyName), ("Tags", server.tags.joined(separator: ", ")),
+            ("Project", server.projectID == session.project ? nil : try session.projectName(server.projectID)),
             ("Host", server.host), ("Created", server.created.text(.secondsWithZone)),
             ("Encrypted", encryption.map { Self.summary(of: $0.view) }),
         ]

@@ -17,7 +17,8 @@ package struct ProjectVolumes {
     }
 
     /// By name. The disks that come with a flavor are no volumes of the project.
-    package func list(in scope: ProjectScope) throws -> CommandResult {
+    package func list() throws -> CommandResult {
+        let scope = session.scope
         let volumes = try all(in: scope).filter { $0.projectID != VolumeClient.serverDiskProject }
             .sorted { ($0.name ?? "", $0.id) < ($1.name ?? "", $1.id) }
         let servers = volumes.contains { $0.serverID != nil } ? try session.allServers(in: scope) : []
@@ -51,7 +52,8 @@ package struct ProjectVolumes {
                     "the volume \(volume.title) is attached; nothing was deleted. First run: "
                         + "ringfort server detach \(server) --volume \(volume.id)")
             }
-            log.step("To be deleted: \(volume.title) (\(volume.size) GiB, \(volume.id))")
+            let place = try session.mention(volume.projectID)
+            log.step("To be deleted: \(volume.title) (\(volume.size) GiB, \(volume.id))\(place)")
         }
         try confirm("Delete?")
         var failures: [String] = []
@@ -79,8 +81,7 @@ package struct ProjectVolumes {
         var volumes: [VolumeView] = []
         while volumes.count <= Self.maxListed {
             var query = VolumeQuery()
-            if scope != .own { query.list.allTenants = true }
-            if let id = scope.projectID { query.projectID = [id] }
+            query.look(in: scope)
             query.list.page.limit = Self.pageSize
             query.list.page.marker = volumes.last?.id.text
             let page = try session.get([VolumeView].self, .volume, "/volumes/detail", query)
@@ -88,6 +89,13 @@ package struct ProjectVolumes {
             if page.count < Self.pageSize { return volumes }
         }
         throw LaunchError("there are more than \(Self.maxListed) volumes")
+    }
+}
+
+extension VolumeQuery {
+    mutating func look(in scope: ProjectScope) {
+        if scope != .own { list.allTenants = true }
+        if let id = scope.projectID { projectID = [id] }
     }
 }
 
