@@ -542,6 +542,7 @@ let package = Package(
             [
                 "Access", "CloudCommands", "ClusterCommands", "CommandKit", "Daemon", "HTTPClient", "JSON", "LocalNode",
                 "ObjectClient", "PlatformKit", "S3Protocol", "StorageWire", "MinIOStorage", "CMinIOStorage", arguments,
+                "ClusterMap",
             ]),
         tests("LaunchTests", ["JSON", "Launch", "PlatformKit", "ServiceAPI"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),

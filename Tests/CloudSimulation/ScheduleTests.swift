@@ -158,6 +158,50 @@ struct ScheduleTests {
         }
         #expect(try seen.count == 2 && cloud.failedRuns().isEmpty)
     }
+
+    @Test func oneScheduleBacksEverythingUpOnceAndMembersCannotDeleteThat() throws {
+        let owner = try DatabaseOwner(seed: 1)
+        let cloud = owner.cloud
+        defer { owner.databases.close() }
+        let server = try owner.tenant.newServer(attaching: owner.tenant.newVolume())
+        let (detached, primary) = (try owner.tenant.newVolume(), try owner.newPair().primary)
+        let context = try #require(cloud.node.run).compute.context
+        func unscheduled() throws -> Set<String> { Set(try CoverageCheck(context: context).gaps().unscheduled.map(\.id)) }
+        try cloud.addSchedule(["name": "servers", "resource": "server", "all_projects": true])
+        #expect(try unscheduled() == [detached, primary])
+
+        try cloud.send("volume", "PUT", "v3/os-quota-sets/project", ["quota_set": ["backups": 0]])
+        let schedule = try cloud.addSchedule(["resource": "everything", "all_projects": true])
+        #expect(try unscheduled().isEmpty)
+        for _ in 0..<2 {
+            try cloud.send("compute", "POST", "v2.1/os-schedules/\(schedule)/runs")
+            cloud.time.run(upTo: .seconds(60))
+        }
+        let runs = try cloud.readCompute { try ScheduleRun.all(where: "status <> 'expired'", in: $0) }
+        #expect(runs.map(\.plainSubjectID).sorted() == [server, detached, primary].sorted())
+        #expect(runs.allSatisfy { $0.status == .succeeded })
+        #expect(try cloud.restorePoints().count == 1)
+        #expect(try cloud.readVolumes { try BlockStorage.Backup.all(in: $0) }.count == 2)
+
+        let member = Caller.member("member", of: SimulatedCloud.project)
+        let volumes = try context.volumes(as: member, "")
+        for run in runs {
+            let id = try #require(run.productID)
+            let refusal = #expect(throws: Fault.self) {
+                switch run.key?.resource {
+                case .volume?: try volumes.delete(BackupView.self, BackupID(id))
+                case .database?: try context.databases(as: member).delete(backup: DatabaseBackupID(id))
+                default: try volumes.delete(RestorePointView.self, RestorePointID(id))
+                }
+            }
+            #expect(refusal?.status == 403)
+        }
+
+        // Backups in this store are not off-site.
+        try cloud.sleep(until: cloud.time.now + 3 * 86_400_000_000)
+        let overdue = try CoverageCheck(context: #require(cloud.node.run).compute.context).gaps().overdue
+        #expect(Set(overdue.map(\.id)) == [server, detached, primary])
+    }
 }
 
 extension SimulatedCloud {

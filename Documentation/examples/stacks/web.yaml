@@ -1,5 +1,5 @@
 heat_template_version: 2021-04-16
-description: A network, a load balancer and a group of web servers that grows under load.
+description: A network, a load balancer and a group of web servers that grows and shrinks with the load.
 
 parameters:
   image:
@@ -24,6 +24,10 @@ parameters:
     description: The mean CPU use, over two minutes, above which a server is added.
     type: number
     default: 80
+  idle_percent:
+    description: The mean CPU use, over 15 minutes, below which a server is removed.
+    type: number
+    default: 5
 
 resources:
   network:
@@ -64,6 +68,14 @@ resources:
       listener: {get_resource: listener}
       protocol: TCP
       lb_algorithm: SOURCE_IP_PORT
+  monitor:
+    type: OS::Octavia::HealthMonitor
+    properties:
+      pool: {get_resource: pool}
+      type: TCP
+      delay: 5
+      timeout: 3
+      max_retries: 2
   address:
     type: OS::Neutron::FloatingIP
     properties:
@@ -106,6 +118,27 @@ resources:
       comparison_operator: gt
       threshold: {get_param: busy_percent}
       alarm_actions: [{get_attr: [scale_out, alarm_url]}]
+  scale_in:
+    type: OS::Heat::ScalingPolicy
+    properties:
+      auto_scaling_group_id: {get_resource: servers}
+      adjustment_type: change_in_capacity
+      scaling_adjustment: -1
+      cooldown: 60
+  idle:
+    type: OS::Aodh::GnocchiAggregationByResourcesAlarm
+    properties:
+      metric: cpu_util
+      resource_type: instance
+      query:
+        str_replace:
+          template: '{"=": {"server_group": "STACK"}}'
+          params: {STACK: {get_param: OS::stack_id}}
+      granularity: 300
+      evaluation_periods: 3
+      comparison_operator: lt
+      threshold: {get_param: idle_percent}
+      alarm_actions: [{get_attr: [scale_in, alarm_url]}]
 
 outputs:
   url:

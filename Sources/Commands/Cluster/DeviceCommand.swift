@@ -101,6 +101,11 @@ package struct DeviceCommand: ParsableCommand {
                 let node = try MemberFile.openOrCreate(ClusterDirectory(options.data)).node
                 let map = try client.map()
                 let others = map.devices(of: node).map { $0.path.hasPrefix("/") ? $0.path : ClusterDirectory(options.data).resolved($0.path) }
+                // The map refuses a device that the node has already by its name.
+                if !others.contains(where: device.isIn) {
+                    let taken = Set(map.devices(of: node).map(\.name))
+                    device = try NewDevice(folder: path, weight: device.weight, avoiding: taken)
+                }
                 device.disk = DiskFacts.detect([path], beside: others)[0]
                 if let deviceClass { device.disk.deviceClass = deviceClass }
                 if given == nil { device.weight = map.weight(ofSize: device.disk.size) ?? map.usualWeight(on: node) }

@@ -12,7 +12,7 @@ struct SchedulePlace: ParsableArguments {
     @Option(help: ArgumentHelp("The bucket whose schedule it is.", valueName: "name")) var bucket: String?
     @Option(help: ArgumentHelp("For buckets: use this AWS profile.", valueName: "name")) var profile: String?
     @Option(help: ArgumentHelp("For buckets: the S3 endpoint.", valueName: "url")) var endpoint: String?
-    @OptionGroup var cloud: CloudAccessOptions
+    @OptionGroup var cloud: ScopedAccessOptions
 
     func run(
         _ inCloud: (ScheduleClient) throws -> CommandResult,
@@ -30,10 +30,13 @@ struct SchedulePlace: ParsableArguments {
     }
 
     func inStore(_ command: (S3Client) throws -> CommandResult) throws {
-        guard cloud.given.cloud == nil else {
+        guard cloud.projects.project == nil, !cloud.projects.allProjects else {
+            throw ValidationError("--project and --all-projects are not for buckets.")
+        }
+        guard cloud.access.given.cloud == nil else {
             throw ValidationError("--os-cloud gives no S3 keys. Pass --profile NAME.")
         }
-        try withEndpoint(data: cloud.given.data, login: cloud.given.login, profile: profile, url: endpoint) {
+        try withEndpoint(data: cloud.access.given.data, login: cloud.access.given.login, profile: profile, url: endpoint) {
             print(try command($0).text(asJSON: cloud.json))
         }
     }

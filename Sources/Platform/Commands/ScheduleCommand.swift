@@ -16,11 +16,12 @@ struct ScheduleCommand: ParsableCommand {
 
         static let configuration = CommandConfiguration(
             commandName: "create",
-            abstract: "Create a schedule for servers, for volumes, for databases or for a bucket.",
+            abstract: "Create a schedule for servers, volumes, databases, all three, or a bucket.",
             discussion: """
                 Examples:
                   ringfort schedule create nightly --backup --all-servers --at 02:30 --time-zone Europe/Dublin \\
                       --keep-daily 7 --keep-weekly 4
+                  ringfort schedule create all --backup --everything --all-projects --at 03:00 --keep-daily 7
                   ringfort schedule create hourly --snapshot --bucket photos --at '*:00' --keep-last 24
                 """)
 
@@ -28,7 +29,6 @@ struct ScheduleCommand: ParsableCommand {
         @OptionGroup var place: SchedulePlace
         @Flag(help: "What to take.") var kind: Kind
         @OptionGroup var options: ScheduleOptions
-        @Flag(help: "With --all-servers: those of every project. For administrators.") var allProjects = false
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
@@ -36,7 +36,7 @@ struct ScheduleCommand: ParsableCommand {
             var request = CreateScheduleRequest()
             if place.bucket == nil {
                 request = try cloudRequest()
-            } else if kind == .backup || allProjects {
+            } else if kind == .backup {
                 throw ValidationError("A bucket's schedule takes only --snapshot, and only of that bucket.")
             }
             try place.run({ try $0.add(request) }, orBucket: { try $0.add(name, options.bucketSettings(confirmation)) })
@@ -49,7 +49,6 @@ struct ScheduleCommand: ParsableCommand {
             request.kind = kind == .backup ? .backup : .snapshot
             request.resource = resource
             request.keep = options.retention(over: RetentionCounts())
-            if allProjects { request.allProjects = true }
             return request
         }
     }
@@ -75,7 +74,7 @@ struct ScheduleCommand: ParsableCommand {
             try place.run { client in
                 try client.edit(name) { request, old in
                     if let resource = try options.apply(to: &request), resource != old.resource {
-                        throw ValidationError("This schedule is for \(old.resource)s. Create another for \(resource)s.")
+                        throw ValidationError("This schedule is for \(old.resource.plural). Create another for \(resource.plural).")
                     }
                     try confirm(replacing: old.keep)
                     request.keep = options.retention(over: old.keep)

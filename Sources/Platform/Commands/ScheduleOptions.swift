@@ -6,6 +6,7 @@ import ServiceAPI
 
 /// The options that `schedule create` and `schedule set` share.
 struct ScheduleOptions: ParsableArguments {
+    @Flag(help: "All servers, volumes and databases, also later ones. Not buckets.") var everything = false
     @Flag(help: "All servers, also later ones, but for those with the tag no-backup.") var allServers = false
     @Flag(help: "All volumes, also later ones.") var allVolumes = false
     @Flag(help: "All database instances, also later ones.") var allDatabases = false
@@ -28,7 +29,7 @@ struct ScheduleOptions: ParsableArguments {
     var lockDays: Int?
 
     static let unclearSubjects = ValidationError(
-        "Give servers (--all-servers, --server, --tag), or volumes (--all-volumes, --volume, --volume-property), "
+        "Give --everything, or servers (--all-servers, --server, --tag), or volumes (--all-volumes, --volume, --volume-property), "
             + "or databases (--all-databases, --database), or a --bucket.")
 
     /// Assigns what was given, but for the retention. Returns the kind of subjects, if any were given.
@@ -43,7 +44,7 @@ struct ScheduleOptions: ParsableArguments {
         if let target { request.target = target }
         let choices: [(resource: ScheduledResource, all: Bool, names: [String], tag: String?)] = [
             (.server, allServers, server, tag), (.volume, allVolumes, volume, volumeProperty),
-            (.database, allDatabases, database, nil),
+            (.database, allDatabases, database, nil), (.everything, everything, [], nil),
         ]
         let chosen = choices.filter { $0.all || !$0.names.isEmpty || $0.tag != nil }
         guard chosen.count <= 1 else { throw Self.unclearSubjects }
@@ -57,7 +58,7 @@ struct ScheduleOptions: ParsableArguments {
 
     /// What was given, as the parameters of a bucket's schedule. It asks before it sets a lock.
     func bucketSettings(_ confirmation: Confirmation) throws -> [String: String?] {
-        guard !allServers, !allVolumes, !allDatabases, (server + volume + database).isEmpty,
+        guard !everything, !allServers, !allVolumes, !allDatabases, (server + volume + database).isEmpty,
             tag ?? volumeProperty ?? target == nil
         else { throw ValidationError("A bucket's schedule takes no servers, volumes, databases or target.") }
         if let lockDays, lockDays > 0 {

@@ -6,6 +6,7 @@ import contextlib
 import http.server
 import json
 import threading
+import time
 import uuid
 
 from harness.command_user import CommandTestCase, Terminal
@@ -374,3 +375,38 @@ class ConsoleTests(ServerTestCase):
         terminal = Terminal(self, "server", "console", str(uuid.uuid4()))
         terminal.expect("." * 70_194 + "login:", "x" * 300 + "\x03").expect("X" * 300 + "\x03", "\x1d")
         self.assertEqual(terminal.finish(), 0)
+
+
+class AcrossProjectsTests(ServerTestCase):
+    role = "admin"
+
+    def test_names_resolve_in_other_projects_and_their_backups_are_the_operators(self):
+        shop, blog = admin.new_user(), admin.new_user()
+        web, twin = (team.boot(image, name="shared-name") for team in (shop, blog))
+        self.addCleanup(lambda: [admin.remove(server) for server in (web, twin)])
+        there, everywhere = ("--project", shop.name), "--all-projects"
+        self.assertIn("see --project", self.refuse("server", "stop", "shared-name"))
+        refusal = self.refuse("server", "stop", "shared-name", everywhere)
+        for candidate in (f"{web} in {shop.name}", f"{twin} in {blog.name}"):
+            self.assertIn(candidate, refusal)
+        self.assertEqual(self.server("rename", "shared-name", "till", *there)["id"], web)
+        self.assertEqual(self.server("show", "till", everywhere)["project_id"], shop.project)
+        shop.new_volume(name="files")
+        self.server("attach", "till", "--volume", "files", everywhere)
+        self.assertIn("would belong to yours", self.refuse("server", "attach", web, "--volume", "new", "--size", "1"))
+
+        backup = self.server("backup", "create", "till", *there)["id"]
+        for method, path in (("DELETE", ""), ("DELETE", "/protection")):
+            self.assertEqual(shop.status(method, f"os-server-backups/{backup}{path}"), 403)
+        self.server("backup", "delete", "till", backup, *there)
+
+        archive = shop.new_volume(name="archive")
+        timetable = ("--at", time.strftime("%H:%M", time.gmtime(time.time() - 3600)), "--keep-last", "1")
+        self.succeed("schedule", "create", "theirs", "--backup", "--everything", *timetable, *there)
+        self.assertRegex(self.succeed("schedule", "list", everywhere), rf"{shop.name} +theirs +backup of everything")
+        self.succeed("schedule", "run", "theirs", everywhere)
+        self.assertEqual([one["volume_id"] for one in shop("GET", "/volume/v3/backups/detail")["backups"]], [archive])
+        self.assertEqual([one["server_id"] for one in shop("GET", "os-server-backups")["backups"]], [web])
+        self.succeed("schedule", "delete", "theirs", *there)
+        self.succeed("volume", "delete", "archive", *there)
+        self.assertIn("tiny", self.succeed("image", "list", everywhere))

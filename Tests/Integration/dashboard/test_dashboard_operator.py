@@ -1,6 +1,8 @@
 """The dashboard's capacity, tasks, hardware and tags, load balancer form and ssh command."""
 # run.py: level=ci part=cloud
 
+import csv
+import io
 import os
 import pathlib
 import subprocess
@@ -41,6 +43,23 @@ class OperatorTests(MemberTestCase):
 
     def groups(self):
         return self.member("GET", f"{NETWORK}/security-groups")["security_groups"]
+
+    def test_an_administrator_sees_the_servers_and_the_bills_of_all_projects(self):
+        saved, _ = self.boot(name="saved"), self.boot(name="unsaved")
+        backup = self.member("POST", f"servers/{saved}/os-backups", {"backup": {}})["backup"]["id"]
+        eventually(lambda: self.member("GET", f"os-server-backups/{backup}")["backup"]["status"] == "available", "done")
+        host = self.api.server(saved)["OS-EXT-SRV-ATTR:host"]
+        table = self.admin.get("").table("servers")
+        self.assertRegex(table.row("unsaved").text, rf"{host} .*Never {self.member.name}")
+        self.assertRegex(next(row for row in table.all("tr") if row["data-key"] == saved).text, "just now|min ago")
+        self.assertNotIn("Last backup", self.user.get("").text)
+
+        def billed():
+            report = self.admin.click(self.admin.get("project-usage"), "CSV").body.decode()
+            rows = {row["Project"]: row for row in csv.DictReader(io.StringIO(report))}
+            return rows.get(self.member.name, {}).get("Backup GiB hours") not in (None, "", "0")
+
+        eventually(billed, "the report has the project's name and its backup")
 
     def test_capacity_and_the_disks_of_all_guests(self):
         now = int(time.time()) // 60 * 60

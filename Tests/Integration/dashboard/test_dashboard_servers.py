@@ -250,7 +250,7 @@ class ServerTests(unittest.TestCase):
         report = admin.get("project-usage", **day)
         (row,) = csv.DictReader(io.StringIO(admin.click(report, "CSV").body.decode()))
         self.assertEqual((row["Server hours"], row["Disk GiB hours"]), ("2,002", "40,040"))
-        servers = admin.get(next(report.row("40,040").all("a"))["href"])
+        servers = admin.click(admin.get(next(report.row("40,040").all("a"))["href"]), "By server")
         self.assertIn("web Terminated 2 m1.small", admin.click(servers, "Next page").row("web").text)
         self.assertIn("No server usage", user.get("server-usage", **{"from": second, "to": second}).text)
         for query in ({"from": "2020-01-02", "to": "2020-01-01"}, {"to": "soon"}):

@@ -337,6 +337,7 @@ class MetricTests(BoundsTests, ChosenIdTests, MeteringTestCase):
         self.assertTrue(table.startswith(b"\xef\xbb\xbfproject_id,item,variant,amount,unit,"), table)
         lines = {line["item"]: line for line in csv.DictReader(table.decode("utf-8-sig").splitlines())}
         self.assertRegex(lines["image"]["amount"], r"^0\.00000\d*[1-9]$")
+        self.assertEqual(lines["volume"]["project_name"], user.name)
         kind = user("GET", "/volume/v3/types/default")["volume_type"]
         self.assertEqual(
             [lines["volume"][column] for column in ("variant", "variant_id", "start", "stop")],

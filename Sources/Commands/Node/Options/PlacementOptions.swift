@@ -41,16 +41,13 @@ package struct PlacementOptions: ParsableArguments {
         let numbered = (1...(count ?? usualCount)).map { "d\($0)" }
         let found = directory.deviceFolders
         let usesFound = count == nil && !found.allSatisfy(numbered.contains)
-        var devices = try paths.map { try NewDevice(folder: $0, weight: 1) }
+        var devices = try NewDevice.all(in: paths)
         if paths.isEmpty {
             devices = (usesFound ? found : numbered).map { NewDevice(name: $0, path: "devices/\($0)", weight: 1) }
         }
         for device in devices where !MapNode.isName(device.name) {
             throw CommandError(
                 "rename \(directory.file(device.path)): use letters, digits, dots, dashes and underscores")
-        }
-        if let name = devices.map(\.name).first(where: { name in devices.count { $0.name == name } > 1 }) {
-            throw CommandError("two devices would be named \(name): the last part of each --device path must differ")
         }
         if let unused = directory.unusedDeviceFolders(besides: devices.map(\.path)).first {
             throw CommandError(

@@ -46,11 +46,19 @@ package struct VolumeClient: Sendable {
         return try send("GET", [View.name + "s", "detail"], query: query).view()
     }
 
-    /// All volumes of the caller's project.
-    package func allVolumes() throws -> [VolumeView] {
-        try allPages(marker: \.id.text) {
-            try send("GET", ["volumes", "detail"], query: $0).view([VolumeView].self)
+    /// All volumes of a project, or of every project. For administrators.
+    package func allVolumes(of project: String?) throws -> [VolumeView] {
+        var query = VolumeQuery()
+        query.list.allTenants = true
+        if let project { query.projectID = [project] }
+        return try allPages(marker: \.id.text) {
+            try send("GET", ["volumes", "detail"], query: query.parameters + $0).view([VolumeView].self)
         }
+    }
+
+    /// One page, newest first.
+    package func backups(_ query: VolumeBackupQuery) throws -> [BackupView] {
+        try send("GET", ["backups", "detail"], query: query.parameters).view()
     }
 
     /// Starts to back a volume up, incrementally if it has an earlier backup at the target. Returns the backup's id.

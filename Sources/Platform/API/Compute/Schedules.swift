@@ -5,7 +5,14 @@ package typealias ScheduleID = ResourceID<ScheduleView>
 package typealias ScheduleRunID = ResourceID<ScheduleRunView>
 
 /// What a schedule takes snapshots or backups of.
-package enum ScheduledResource: String, FieldChoice { case server, volume, database }
+package enum ScheduledResource: String, FieldChoice {
+    case server, volume, database
+    /// Servers with their volumes, the other volumes, and databases.
+    case everything
+
+    /// As in "for servers".
+    package var plural: String { self == .everything ? rawValue : "\(rawValue)s" }
+}
 
 /// How many of the newest snapshots or backups a schedule keeps, and of how many days, weeks and months it keeps one.
 package struct RetentionCounts: Document {
@@ -35,14 +42,26 @@ package struct CreateScheduleRequest: Document {
     @Field([.emptyIsNil, .text]) package var tag: String?
     /// All of the project's, also later ones, instead of names and a tag.
     @Field(.ignoresNull) package var all = false
-    /// The servers of every project, for administrators.
+    /// Those of every project, for administrators.
     @Field([.ignoresNull, .fixed]) package var allProjects = false
+    /// Another project that gets the schedule, for administrators.
+    @Field([.emptyIsNil, .fixed]) package var projectID: String?
     @Field(.ignoresNull) package var paused = false
     @Field(.emptyIsNil) package var target: String?
     @Field package var times: [String]
     @Field(.ignoresNull) package var days: [String] = []
     @Field(.ignoresNull) package var timeZone = "UTC"
     @Field package var keep: RetentionCounts
+
+    package init() {}
+}
+
+/// `GET /os-schedules`.
+package struct ScheduleQuery: Query {
+    package static let unknownMembers: UnknownMembers? = .refusedSince(75)
+
+    package var projectID: String?
+    @Field(.computeFlag) package var allProjects: Bool?
 
     package init() {}
 }

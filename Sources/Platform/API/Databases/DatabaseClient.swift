@@ -13,9 +13,12 @@ package struct DatabaseClient: Sendable {
         self.requestID = requestID
     }
 
-    /// All of the project's.
-    package func instances() throws -> [DatabaseInstanceView] {
-        try allPages(marker: \.id.text) { try send("GET", ["instances"], query: $0).view([DatabaseInstanceView].self) }
+    /// All of a project's, or of every project's. For administrators.
+    package func instances(of project: String?) throws -> [DatabaseInstanceView] {
+        let filter: [(name: String, value: String)] = project.map { [("project_id", $0)] } ?? []
+        return try allPages(marker: \.id.text) {
+            try send("GET", ["mgmt", "instances"], query: filter + $0).view([DatabaseInstanceView].self)
+        }
     }
 
     /// The newest ones.

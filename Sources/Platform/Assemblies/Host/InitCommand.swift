@@ -210,10 +210,7 @@ struct InitCommand: ParsableCommand {
         do { _ = try root.parseAsRoot(arguments) } catch { throw CommandError(root.message(for: error)) }
         try FileOwner.returnToCaller()
         guard access(directory.file("cluster.json"), F_OK) != 0 else { return }
-        let names = try plan.devices.map { try NewDevice(folder: $0, weight: 1).name }
-        guard Set(names).count == names.count else {
-            throw CommandError("the last part of each --device path must differ, because it names the device")
-        }
+        _ = try NewDevice.all(in: plan.devices)
     }
 
     /// A range that the node refuses would keep its hypervisor from starting.

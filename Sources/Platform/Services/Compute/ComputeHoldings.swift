@@ -10,7 +10,7 @@ extension ComputeService {
         let database = context.database
         let schedules = Kind("schedule", .automation, in: database, table: Schedule.table) { schedule, row, _ in
             guard row.text("scope") == Schedule.Scope.cloud.rawValue else { return }
-            schedule.mark(.keep, "It covers the servers of all projects. Remove it, and add it in another project.")
+            schedule.mark(.keep, "It covers all projects. Remove it, and add it in another project.")
         } remove: { schedule, purge in
             try purge.send("DELETE", to: "compute", "v2.1", "os-schedules", schedule.id)
         }

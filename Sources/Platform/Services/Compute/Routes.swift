@@ -26,7 +26,7 @@ struct Routes {
             RollbackHandlers(context: context).routes, RootDiskHandlers(context: context).routes,
             ScheduleHandlers(context: context).routes, TaskHandlers(context: context).routes,
             AttachedBackupHandlers(context: context).routes, EncryptionHandlers(context: context).routes,
-            HardwareHandlers(context: context).routes,
+            HardwareHandlers(context: context).routes, LastBackups(context: context).routes,
             HypervisorHandlers(context: context).routes, ImageProxies(context: context).routes,
             [Route("/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]

@@ -10,9 +10,16 @@ package struct ScheduleClient {
 
     package init(_ session: CloudSession) { self.session = session }
 
-    package func add(_ request: CreateScheduleRequest) throws -> CommandResult {
+    /// The session's scope says whose it is, or that it is for all projects.
+    package func add(_ fields: CreateScheduleRequest) throws -> CommandResult {
+        var request = fields
+        if session.scope == .all { request.allProjects = true }
+        if let project = session.scope.projectID { request.projectID = project }
         let added = try session.submit(.compute, "POST", "/os-schedules", request).view(Received<ScheduleView>.self)
-        return CommandResult(added.document, "Added schedule \(added.view.name). \(added.view.outlook("first"))")
+        let view = added.view
+        let first = "Added schedule \(view.name)\(try session.mention(view.projectID)). \(view.outlook("first"))"
+        let buckets = "It leaves out buckets, which `ringfort site link` or replication copies to another site."
+        return CommandResult(added.document, lines: [first] + (view.resource == .everything ? [buckets] : []))
     }
 
     /// Changes the fields that `change` assigns, given the schedule as it is.
@@ -27,11 +34,11 @@ package struct ScheduleClient {
     }
 
     package func list() throws -> CommandResult {
-        let received = try session.get([Received<ScheduleView>].self, .compute, "/os-schedules")
+        let received = try all()
         let schedules = received.map(\.view)
-        return CommandResult(
-            .array(received.map(\.document)), table: [Self.headings] + schedules.map(\.row),
-            notes: schedules.flatMap(\.problems))
+        let table = try session.table(
+            [Self.headings] + schedules.map(\.row), ownedBy: schedules.map(\.projectID), in: session.scope)
+        return CommandResult(.array(received.map(\.document)), table: table, notes: schedules.flatMap(\.problems))
     }
 
     /// Returns when the run has ended.
@@ -60,8 +67,14 @@ package struct ScheduleClient {
     }
 
     private func id(_ name: String) throws -> ScheduleID {
-        let all = try session.get([ScheduleView].self, .compute, "/os-schedules")
-        return try CloudSession.choose(name, among: all.map { ($0.id, $0.name) }, "schedule")
+        try session.choose(name, among: all().map { ($0.view.id, $0.view.name, $0.view.projectID) }, "schedule")
+    }
+
+    private func all() throws -> [Received<ScheduleView>] {
+        var query = ScheduleQuery()
+        if session.scope == .all { query.allProjects = true }
+        if let project = session.scope.projectID { query.projectID = project }
+        return try session.get([Received<ScheduleView>].self, .compute, "/os-schedules", query)
     }
 }
 
@@ -81,7 +94,7 @@ extension ScheduleView {
     fileprivate var row: [String] {
         let chosen = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
         let subjects = allProjects ? "all projects" : all ? "all" : chosen
-        let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
+        let takes = (resource == .everything ? "\(kind) of everything" : "\(resource) \(kind)") + (target.map { " to \($0)" } ?? "")
         return [
             name, takes, subjects, ScheduleClient.text(times: times, days: days, zone: timeZone), keep.text,
             nextRun?.text(.secondsWithZone) ?? "-",

@@ -110,6 +110,8 @@ struct BackupDetails: StoredValue {
     let imageMetadata: [String: String]
     let bootable: Bool
     let encryptedTypeID: VolumeTypeID?
+    /// True for an `OperatorBackup`, and otherwise `nil`.
+    var isOperators: Bool?
 
     static func read(_ json: JSONValue) throws -> BackupDetails {
         try ValueDecoder.decode(Self.self, from: json, named: "manifest", source: .lenientRequest)

@@ -91,11 +91,14 @@ struct BackupHandlers: Sendable {
         _ request: NewVolumeBackup, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
     ) throws -> Backup {
         let size = snapshot?.size ?? volume.size
-        try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change)
+        let user = OperatorBackup.user(for: call, in: volume.projectID)
+        if user != OperatorBackup.user {
+            try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change)
+        }
         let keyID = (snapshot?.disk ?? volume.disk)?.keyID
         let archive = try context.newArchive(at: request.container, of: volume.projectID, keyID: keyID, in: change.rows)
         var backup = Backup(
-            id: change.newID(), projectID: volume.projectID, userID: call.userID,
+            id: change.newID(), projectID: volume.projectID, userID: user,
             name: request.name,
             description: request.description, volumeID: volume.id,
             snapshotID: snapshot?.id,
@@ -124,13 +127,15 @@ struct BackupHandlers: Sendable {
 
     func update(_ call: Call, _ request: Deferred<UpdateRequest<Backup>>) throws -> BackupSummary {
         try context.write { change in
-            BackupSummary(try change.update(call, request), call)
+            try OperatorBackup.requireAccess(call, toBackupOf: call.find(Backup.self, in: change).userID)
+            return BackupSummary(try change.update(call, request), call)
         }
     }
 
     func delete(_ call: Call, isForced: Bool) throws -> NoContent {
         try context.start { change in
             var backup = try call.find(Backup.self, in: change)
+            try OperatorBackup.requireAccess(call, toBackupOf: backup.userID)
             if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
             try backup.requireDeletable(isForced: isForced, context, in: change.rows)
             let header = OperationHeader(for: backup, call, change)

@@ -31,7 +31,8 @@ struct CreateBackup: VolumeOperation {
                 volumeID: backup.volumeID, dataTimestamp: backup.dataTimestamp, volumeName: volume?.name,
                 volumeDescription: volume?.description, volumeMetadata: volume?.metadata ?? [:],
                 imageMetadata: snapshot?.imageMetadata ?? volume?.imageMetadata ?? [:],
-                bootable: snapshot?.bootable ?? volume?.bootable ?? false, encryptedTypeID: backup.encryptedTypeID)
+                bootable: snapshot?.bootable ?? volume?.bootable ?? false, encryptedTypeID: backup.encryptedTypeID,
+                isOperators: backup.userID == OperatorBackup.user ? true : nil)
             return (backup, details)
         }
         let parent = try backup.parentID.flatMap { id in try work.context.read { try Backup.find(id, in: $0) } }

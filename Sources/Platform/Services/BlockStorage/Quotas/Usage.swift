@@ -40,10 +40,11 @@ enum Usage {
             WHERE project_id = ? AND reserved_type_id IS NOT NULL GROUP BY reserved_type_id
             """, toTotals: false)
         try add("snapshots", "SELECT type_id, \(sums) FROM snapshot WHERE project_id = ? GROUP BY type_id")
-        let backups = try rows.row("SELECT \(sums) FROM backup WHERE project_id = ?", [.text(project)])
+        let own = "project_id = ? AND user_id <> '\(OperatorBackup.user)'"
+        let backups = try rows.row("SELECT \(sums) FROM backup WHERE \(own)", [.text(project)])
         used["backups"] = Int(backups?.integer("n") ?? 0)
         used["backup_gigabytes"] = Int(backups?.integer("total") ?? 0)
-        let points = "SELECT kind, \(sums) FROM restore_point WHERE project_id = ? AND is_temporary = 0 GROUP BY kind"
+        let points = "SELECT kind, \(sums) FROM restore_point WHERE \(own) AND is_temporary = 0 GROUP BY kind"
         for row in try rows.rows(points, [.text(project)]) {
             let (count, size) = resources(of: try row.value("kind"))
             used[count, default: 0] += Int(row.integer("n") ?? 0)

@@ -80,6 +80,7 @@ struct RestorePointCreation {
         guard try RestorePoint.count(where: same, values, in: change.rows) == 0 else {
             throw Fault.conflict("The server already has a \(point.kind) with that name.")
         }
+        guard point.userID != OperatorBackup.user else { return }
         let (count, size) = Usage.resources(of: point.kind)
         guard request.mayExceedQuota else {
             return try Usage.require([count: 1, size: point.size], in: point.projectID, change)

@@ -151,6 +151,7 @@ struct RestorePointHandlers: Sendable {
     private func delete(_ call: Call, _ query: ForceQuery) throws -> NoContent {
         guard !query.force || call.isAdmin else { throw Fault.forbidden("backup:force_delete") }
         return try start(call) { point, header, change in
+            try OperatorBackup.requireAccess(call, toBackupOf: point.userID)
             try point.requireDeletable(isForced: query.force, context, in: change.rows)
             return try deletion(of: &point, header, isForced: query.force)
         }
@@ -158,6 +159,7 @@ struct RestorePointHandlers: Sendable {
 
     private func setProtection(_ call: Call, to isProtected: Bool) throws -> NoContent {
         try start(call) { point, _, _ in
+            try OperatorBackup.requireAccess(call, toBackupOf: point.userID)
             if isProtected { try point.require(.available, .verifying, .damaged, to: "protect it") }
             point.metadata[BackupProperty.protected] = isProtected ? "true" : nil
             return nil

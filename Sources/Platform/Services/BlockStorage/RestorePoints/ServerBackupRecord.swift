@@ -17,6 +17,8 @@ struct ServerBackupRecord: StoredValue {
     let createdAt: Int64
     let server: JSONValue
     let parts: [RestorePoint.Part]
+    /// True for an `OperatorBackup`, and otherwise `nil`.
+    let isOperators: Bool?
 
     init(_ point: RestorePoint) {
         version = Self.currentVersion
@@ -28,6 +30,7 @@ struct ServerBackupRecord: StoredValue {
         description = point.description
         createdAt = point.createdAt
         server = point.server
+        isOperators = point.userID == OperatorBackup.user ? true : nil
         parts = point.parts.map { part in
             var part = part
             part.snapshot = nil
@@ -41,7 +44,7 @@ struct ServerBackupRecord: StoredValue {
         -> RestorePoint
     {
         RestorePoint(
-            id: id, projectID: project, userID: user, name: name ?? id.text, description: description, kind: .backup,
+            id: id, projectID: project, userID: isOperators == true ? OperatorBackup.user : user, name: name ?? id.text, description: description, kind: .backup,
             serverID: serverID, serverName: serverName, server: server, parts: parts,
             size: parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,
             createdAt: max(0, createdAt), updatedAt: now, lockedUntil: lockEnd.map { $0 * Moment.perSecond })

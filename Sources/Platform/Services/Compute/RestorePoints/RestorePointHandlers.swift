@@ -100,6 +100,9 @@ struct RestorePointHandlers: Sendable {
         else {
             throw Fault.conflict("Instance \(point.serverID) is being rolled back or rebuilt.").with(ServerFault.busy)
         }
+        if kind == .backup, try context.read({ try ScheduleRun.isOperators(point, in: $0) }) {
+            try OperatorBackup.requireAccess(call, toBackupOf: OperatorBackup.user)
+        }
         try volumes(call).delete(RestorePointView.self, point.id, isForced: query.force)
         return .done
     }
@@ -149,7 +152,8 @@ extension Context {
         _ call: Call, creating points: [NewRestorePoint], in project: String,
         _ prepare: (inout Server, OperationHeader, Change) throws -> any ServerOperation
     ) throws -> [RestorePointView] {
-        let volumes = try volumes(as: .member(call.userID, of: project, isAdmin: call.isAdmin), call.id)
+        let user = points.contains { $0.kind == .backup } ? OperatorBackup.user(for: call, in: project) : call.userID
+        let volumes = try volumes(as: .member(user, of: project, isAdmin: call.isAdmin), call.id)
         do {
             let views = try points.map { try volumes.ensure($0) }
             try start(call, prepare)

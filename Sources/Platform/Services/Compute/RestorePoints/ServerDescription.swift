@@ -147,7 +147,7 @@ extension ServerDisk {
 
 extension Server {
     /// The disks that a snapshot has.
-    var protectedDisks: [ServerDisk] { disks.filter { $0.isInGuest && ![.rescue, .backup].contains($0.role) } }
+    var protectedDisks: [ServerDisk] { disks.filter(\.isProtected) }
 
     /// The request for a restore point of all of them.
     func restorePoint(

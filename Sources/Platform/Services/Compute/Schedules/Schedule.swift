@@ -9,7 +9,8 @@ struct Schedule: Record, Equatable {
     enum Scope: String, StoredValue { case project, cloud }
 
     static let table = "schedule"
-    /// A server with this tag needs no backup, and its project's schedules for all servers leave it out.
+    /// A server with this tag, or a volume with this property set to `true`, needs no backup. Its project's schedules
+    /// for all of them leave it out.
     static let exemptionTag = "no-backup"
     /// The `nextAt` of a paused schedule, in the year 9999.
     static let never = 253_370_764_800 * Moment.second
@@ -30,6 +31,9 @@ struct Schedule: Record, Equatable {
     var isPaused: Bool?
     var nextAt: Int64 = 0
     let createdAt: Int64
+
+    /// Whether it has volumes or databases of other projects, or beside servers. Release 1.0 knows no such schedule.
+    var isWide: Bool { resource == .everything || scope == .cloud && resource != .server }
 
     /// However many runs were missed, one is made up.
     mutating func advance(past now: Int64) {
@@ -56,7 +60,7 @@ struct ScheduleRun: Record {
 
     let id: ScheduleRunID
     let scheduleID: ScheduleID
-    /// `ScheduleSubjects` knows the kinds of the subject's and the product's ids.
+    /// The id is what `Schedule.key(of:)` returns, or a name that matches nothing.
     let subjectID, subjectName: String
     var status = ScheduleRunView.Status.waiting
     var productID, problem: String?
@@ -67,38 +71,40 @@ struct ScheduleRun: Record {
     var checkAt: Int64?
 
     var requestID: String { "req-\(id)" }
+    private var reason: String { problem ?? "The reason is unknown." }
 
     /// A repeated attempt finds the product by it.
     func productName(in schedule: Schedule) -> String { RestorePointHandlers.name(schedule.name, at: createdAt, id) }
 
+    /// Whether a schedule for all projects has made it. Those of release 1.0 do not record `OperatorBackup.user`.
+    static func isOperators(_ backup: RestorePointView, in rows: SQLConnection) throws -> Bool {
+        try count(
+            where: "schedule_id IN (SELECT id FROM schedule WHERE scope = 'cloud') AND subject_id = ? AND product_id = ?",
+            [backup.serverID.sql, backup.id.sql], in: rows) > 0
+    }
+
     static func healthCheck(_ context: Context) -> HealthCheck {
         HealthCheck("schedules", every: .seconds(15)) { outcome in
-            let query = """
-                SELECT schedule.name AS name, schedule_id, subject_id, subject_name, problem,
-                    schedule.project_id AS owner, scope,
-                    COALESCE((SELECT project_id FROM server WHERE server.id = subject_id AND scope = 'cloud'),
-                        schedule.project_id) AS project_id
-                FROM schedule_run JOIN schedule ON schedule.id = schedule_id
-                WHERE status = 'failed' ORDER BY schedule_run.created_at DESC LIMIT 1000
-                """
-            var states: [String: ProjectState] = [:]
-            let failed = try context.read { try $0.rows(query) }.filter { row in
-                let owner: String = try row.value("owner")
-                if states[owner] == nil { states[owner] = try context.world.projectState(owner) }
-                return states[owner] == .enabled || row.text("scope") == Schedule.Scope.cloud.rawValue
+            let found = try context.read { rows in
+                let schedules = Dictionary(uniqueKeysWithValues: try Schedule.all(in: rows).map { ($0.id, $0) })
+                return try all(where: "status = 'failed' ORDER BY created_at DESC LIMIT 1000", in: rows).compactMap {
+                    run in try schedules[run.scheduleID].map { (run: run, schedule: $0, project: try run.projectID(in: $0, rows)) }
+                }
+            }
+            var suspended: [ScheduleID: Bool] = [:]
+            let failed = try found.filter { _, schedule, _ in
+                if suspended[schedule.id] == nil { suspended[schedule.id] = try schedule.isSuspended(context.world) }
+                return suspended[schedule.id] == false
             }
             outcome.gauges[.failedSchedules] = Double(failed.count)
-            guard let newest = failed.first else { return }
-            let names = try failed.map { row in
-                try
-                    "\(row.value("name") as String) for \(row.value("subject_name") as String) in project \(row.value("project_id") as String)"
-                    .withoutControlCharacters
+            guard let newest = failed.first?.run else { return }
+            let names = failed.map { run, schedule, project in
+                "\(schedule.name) for \(run.subjectName) in project \(project)".withoutControlCharacters
             }
-            let subjects = try zip(failed, names).map { row, name in
-                try Finding.Subject(
-                    "schedule \(row.value("schedule_id") as String) for \(row.value("subject_id") as String)",
-                    project: row.text("project_id"),
-                    message: "The schedule \(name) has failed: \(row.value("problem") as String)")
+            let subjects = zip(failed, names).map { failure, name in
+                Finding.Subject(
+                    "schedule \(failure.schedule.id) for \(failure.run.plainSubjectID)", project: failure.project,
+                    message: "The schedule \(name) has failed: \(failure.run.reason)")
             }
             // Not a problem of the cloud: any member can cause it, and `status --check` guards upgrades.
             let finding = Finding.note(
@@ -106,7 +112,7 @@ struct ScheduleRun: Record {
                 fix:
                     "Older snapshots and backups are kept. Remove the cause, then run `ringfort schedule run NAME` in its project."
             )
-            outcome.findings.append(finding.because(try newest.value("problem")).about(subjects: subjects))
+            outcome.findings.append(finding.because(newest.reason).about(subjects: subjects))
         }
     }
 }

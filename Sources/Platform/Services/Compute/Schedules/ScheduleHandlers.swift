@@ -43,12 +43,13 @@ struct ScheduleHandlers: Sendable {
     }
 
     private func list(_ call: Call, _ query: ScheduleQuery) throws -> [ScheduleView] {
-        let project = try query.projectID ?? call.projectID
+        let project = try query.allProjects == true ? nil : query.projectID ?? call.projectID
         guard try call.isAdmin || project == call.projectID else {
             throw Fault.forbidden("os_compute_api:os-schedules:other_project")
         }
         return try context.read { rows in
-            let schedules = try Schedule.all(where: "project_id = ? ORDER BY name", [.text(project)], in: rows)
+            let filter = Page.Filter("project_id", is: project)
+            let schedules = try Schedule.all(where: "\(filter.sql) ORDER BY name, id", filter.values, in: rows)
             return try schedules.filter { call.isAdmin || $0.scope != .cloud }.map {
                 try ScheduleView($0, at: context.world.now, in: rows)
             }
@@ -59,15 +60,12 @@ struct ScheduleHandlers: Sendable {
     private func listCovering(_ call: Call) throws -> [ScheduleView] {
         try context.read { rows in
             let server = try call.server(in: rows)
-            let subject = ScheduleSubject(id: server.id.text, name: server.name, tags: server.tags)
-            let isInScope =
-                try Server.count(where: "id = ? AND \(Server.needsProtection)", [server.id.sql], in: rows) > 0
+            guard let subject = try ScheduleSubjects.server(server.id, in: rows), !subject.isPartOfAnother else {
+                return []
+            }
             let schedules = try Schedule.all(
                 where: "project_id = ? OR scope = 'cloud' ORDER BY name", [.text(server.projectID)], in: rows)
-            let covering = schedules.filter {
-                $0.resource == .server && $0.covers(subject) && ($0.scope == nil || isInScope)
-            }
-            return try covering.map { schedule -> ScheduleView in
+            return try schedules.filter { $0.covers(subject) }.map { schedule -> ScheduleView in
                 var view = try ScheduleView(schedule, at: context.world.now, in: rows)
                 view.projectID = server.projectID
                 view.failures.removeAll { $0.subjectID != subject.id }
@@ -81,10 +79,13 @@ struct ScheduleHandlers: Sendable {
         guard call.isAdmin || !request.allProjects else {
             throw Fault.forbidden("os_compute_api:os-schedules:all_projects")
         }
+        guard let call = try call.acting(in: request.projectID ?? call.projectID, context.world) else {
+            throw Fault.invalid("project_id", "There is no such project.")
+        }
         var schedule = Schedule(
             id: ScheduleID(context.world.newID()), projectID: try call.projectID, name: request.name,
             kind: request.kind, resource: request.resource, names: request.names, tag: request.tag,
-            scope: request.allProjects ? .cloud : request.all ? .project : nil, target: request.target,
+            scope: request.allProjects ? .cloud : request.all || request.resource == .everything ? .project : nil, target: request.target,
             timetable: try Timetable(times: request.times, days: request.days, zone: request.timeZone),
             keep: RetentionRule(request.keep), isPaused: request.paused, createdAt: context.world.now)
         schedule.advance(past: schedule.createdAt)
@@ -141,10 +142,14 @@ struct ScheduleHandlers: Sendable {
         guard (schedule.names.isEmpty && schedule.tag == nil) == (schedule.scope != nil) else {
             throw Fault.invalid("names", "Give names or a tag, or else all.")
         }
-        guard schedule.scope != .cloud || schedule.resource == .server else {
-            throw Fault.invalid("all_projects", "It is only for servers.")
+        guard !schedule.isWide || context.world.isUpgradeFinished() else {
+            throw Fault.conflict("This kind of schedule needs `ringfort upgrade finish`.")
         }
         switch schedule.resource {
+        case .everything:
+            guard schedule.kind == .backup, schedule.scope != nil else {
+                throw Fault.invalid("A schedule for everything takes backups, and has no names and no tag.")
+            }
         case .server: try FieldOption.serverTag.check(schedule.tag, named: "tag")
         case .volume:
             guard schedule.tag?.contains("=") ?? true else {
@@ -155,7 +160,7 @@ struct ScheduleHandlers: Sendable {
                 throw Fault.invalid("Databases have no tags and no snapshots.")
             }
         }
-        if let name = schedule.select(among: try schedule.subjects(in: context).all()).missing.first {
+        if let name = schedule.select(among: try schedule.candidates(in: context)).missing.first {
             throw Fault.invalid("names", "The project has no \(schedule.resource) '\(name.prefix(100))'.")
         }
     }
@@ -171,7 +176,8 @@ struct ScheduleHandlers: Sendable {
             throw Fault.invalid("target", "It must be one of: \(targets.map(\.name).joined(separator: ", ")).")
         }
         guard !target.isReadOnly else { throw Fault.invalid("target", "It is read-only.") }
-        guard schedule.resource != .server || target.isEncrypted || target.name == BackupTargetView.local else {
+        let hasServers = [.server, .everything].contains(schedule.resource)
+        guard !hasServers || target.isEncrypted || target.name == BackupTargetView.local else {
             throw BackupTargetView.missingKey(target.name)
         }
         return target.name == BackupTargetView.local ? schedule.target : target.name
@@ -220,7 +226,7 @@ extension Schedule {
             new.names = []
             new.tag = nil
         } else if fields.$all.isGiven || !fields.names.isEmpty || fields.tag != nil {
-            guard scope != .cloud else { throw Fault.invalid("all", "A schedule for all projects covers all servers.") }
+            guard scope != .cloud else { throw Fault.invalid("all", "A schedule for all projects takes no names and no tag.") }
             new.scope = nil
         }
         fields.$name.apply(to: &new.name)
@@ -236,13 +242,6 @@ extension Schedule {
             zone: fields.$timeZone.isGiven ? fields.timeZone : timetable.zone)
         return new
     }
-}
-
-/// `GET /os-schedules`.
-struct ScheduleQuery: Query {
-    static let unknownMembers: UnknownMembers? = .refusedSince(75)
-
-    var projectID: String?
 }
 
 extension RetentionRule {

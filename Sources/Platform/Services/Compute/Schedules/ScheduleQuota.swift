@@ -9,30 +9,39 @@ struct ScheduleQuota {
 
     /// - Parameter others: the project's other schedules, which share the quota.
     func require(_ schedule: Schedule, beside others: [Schedule]) throws {
-        // Its products count against the quota of each server's project.
+        // Its backups count against no quota, and its snapshots against that of each subject's project.
         guard schedule.scope != .cloud else { return }
-        let isDatabase = schedule.resource == .database
-        let rivals = others.filter {
-            $0.scope != .cloud && $0.kind == schedule.kind && ($0.resource == .database) == isDatabase
+        let sharing = others.filter { $0.scope != .cloud && $0.kind == schedule.kind } + [schedule]
+        if schedule.resource != .database { try require(schedule, among: sharing, ofDatabases: false) }
+        if [.database, .everything].contains(schedule.resource) {
+            try require(schedule, among: sharing, ofDatabases: true)
         }
+    }
+
+    /// Databases have a quota of their own.
+    private func require(_ schedule: Schedule, among sharing: [Schedule], ofDatabases isDatabase: Bool) throws {
         var subjects: [ScheduledResource: [ScheduleSubject]] = [:]
         var (count, gibibytes) = (0, 0)
         // Volumes count against the same quota as their snapshots.
         var volumes: Set<String> = []
-        for one in rivals + [schedule] {
-            let all = try subjects[one.resource] ?? one.subjects(in: context).all()
+        for one in sharing where one.resource == .everything || (one.resource == .database) == isDatabase {
+            let all = try subjects[one.resource] ?? one.candidates(in: context)
             subjects[one.resource] = all
-            let found = one.select(among: all).found
+            let found = one.select(among: all).found.filter { ($0.resource == .database) == isDatabase }
             // A run makes its product before it deletes the oldest.
             let each = try retention(of: one).count(under: one.timetable, at: context.world.clock.seconds) + 1
-            count += each * max(1, found.count)
+            count += each * max(one.resource == .everything && isDatabase ? 0 : 1, found.count)
             gibibytes += each * found.reduce(0) { $0 + $1.size }
             guard one.kind == .snapshot, one.resource == .volume else { continue }
             for volume in found where volumes.insert(volume.id).inserted { gibibytes += volume.size }
         }
         let size = schedule.kind == .backup ? "backup_gigabytes" : "gigabytes"
         let needs = [("\(schedule.kind)s", count)] + (isDatabase ? [] : [(size, gibibytes)])
-        let limits = try schedule.subjects(in: context).limits()
+        let member = Caller.member(OwnMoves.user, of: schedule.projectID)
+        let limits =
+            try isDatabase
+            ? ["backups": context.databases(as: member).maxBackups()]
+            : context.volumes(as: member, "").limits(of: schedule.projectID)
         for (resource, amount) in needs {
             guard let limit = limits[resource], limit != Quotas.unlimited, amount > limit else { continue }
             let command =

@@ -64,24 +64,22 @@ private struct ScheduleWork {
     private let schedule: Schedule
     private let context: Context
     private let lease: Lease
-    private let subjects: any ScheduleSubjects
 
     /// For how long a run waits for a subject that is busy, and after how long a failed deletion is retried.
     static let timeout = 3600 * Moment.second
     private static let pauses = Moment.second...(60 * Moment.second)
 
-    init(_ schedule: Schedule, _ context: Context, _ lease: Lease) throws {
+    init(_ schedule: Schedule, _ context: Context, _ lease: Lease) {
         self.schedule = schedule
         self.context = context
         self.lease = lease
-        subjects = try schedule.subjects(in: context)
     }
 
     private var now: Int64 { context.world.now }
 
     func addRuns() throws {
         let isSuspended = try schedule.isSuspended(context.world)
-        let (found, missing) = schedule.select(among: try isSuspended ? [] : subjects.all())
+        let (found, missing) = schedule.select(among: try isSuspended ? [] : schedule.candidates(in: context))
         try write { change in
             // After an edit, the next pass decides anew.
             guard try Schedule.find(schedule.id, in: change.rows) == schedule, schedule.nextAt <= change.now else {
@@ -96,10 +94,12 @@ private struct ScheduleWork {
                     id: ScheduleRunID(change.newID()), scheduleID: schedule.id, subjectID: id, subjectName: name,
                     createdAt: context.world.latest, checkAt: schedule.nextAt)
             }
-            let covered = Set(found.map(\.id))
+            let covered = Set(found.map(schedule.key))
             try expire(schedule.runs(.failed, in: change.rows).filter { !covered.contains($0.subjectID) }, change)
-            for subject in found where try schedule.runs(.waiting, of: subject.id, in: change.rows).isEmpty {
-                try newRun(subject.id, subject.name).insert(in: change.rows)
+            for subject in found {
+                let key = schedule.key(of: subject)
+                guard try schedule.runs(.waiting, of: key, in: change.rows).isEmpty else { continue }
+                try newRun(key, subject.name).insert(in: change.rows)
             }
             // A mistyped tag would otherwise pass for protection.
             for name in found.isEmpty && missing.isEmpty ? schedule.tag.map({ ["tag \($0)"] }) ?? [] : missing {
@@ -130,7 +130,7 @@ private struct ScheduleWork {
         run.startedAt = startedAt
         do {
             let settled = try withTarget()
-            run.productID = try settled.subjects(in: context).begin(run)
+            run.productID = try settled.products(of: run, in: context).begin(run)
             // Not before the target has taken a backup: the schedule would be stuck with one that cannot.
             if settled.target != schedule.target, let target = settled.target {
                 try write {
@@ -167,8 +167,12 @@ private struct ScheduleWork {
         return settled
     }
 
+    private func product(of run: ScheduleRun) throws -> ScheduleProduct? {
+        try run.productID.flatMap(schedule.products(of: run, in: context).product)
+    }
+
     private func follow(_ run: ScheduleRun) throws {
-        let product = try run.productID.flatMap(subjects.product)
+        let product = try product(of: run)
         // A server's snapshot that has failed is deleted, and the reason is in the server's history.
         let action = try context.read {
             try ServerAction.all(
@@ -187,11 +191,9 @@ private struct ScheduleWork {
         run.problem = problem.map(HostDetail.removed)
         run.checkAt = change.now
         try run.update(in: change.rows)
-        let server = try schedule.scope == .cloud ? Server.find(ServerID(run.subjectID), in: change.rows) : nil
         let payload = ScheduleRunEvent(
-            scheduleID: schedule.id, displayName: schedule.name, tenantID: server?.projectID ?? schedule.projectID,
-            subjectID: run.subjectID,
-            subjectName: run.subjectName, message: run.problem)
+            scheduleID: schedule.id, displayName: schedule.name, tenantID: try run.projectID(in: schedule, change.rows),
+            subjectID: run.plainSubjectID,             subjectName: run.subjectName, message: run.problem)
         let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload.stored, isError: problem != nil)
         try Outbox.add(event, from: change.publisher, change.world, in: change.rows)
     }
@@ -202,7 +204,7 @@ private struct ScheduleWork {
         var gone: [ScheduleRun] = []
         var protected: Set<ScheduleRunID> = []
         for other in try context.read({ try schedule.runs(.succeeded, of: run.subjectID, in: $0) }) {
-            let product = try other.productID.flatMap(subjects.product)
+            let product = try product(of: other)
             if product?.isProtected == true { protected.insert(other.id) }
             switch product?.condition {
             case .available?, .busy?, .taken?: whole.append(other)
@@ -228,7 +230,7 @@ private struct ScheduleWork {
 
     private func discardProduct(of ended: ScheduleRun) throws {
         var run = ended
-        guard let id = run.productID, let product = try subjects.product(id) else {
+        guard let id = run.productID, let product = try product(of: run) else {
             run.productID = nil
             run.checkAt = nil
             return try write { try run.status == .expired ? run.delete(in: $0.rows) : run.update(in: $0.rows) }
@@ -237,7 +239,7 @@ private struct ScheduleWork {
         try write { try run.update(in: $0.rows) }
         guard [.available, .failed].contains(product.condition) else { return }
         // A refusal means that it is in use or locked.
-        do { try subjects.delete(id) } catch let fault as Fault where fault.status < 500 {}
+        do { try schedule.products(of: run, in: context).delete(id) } catch let fault as Fault where fault.status < 500 {}
     }
 
     /// Saves a run, to be looked at after a pause that grows with its age.

@@ -4,48 +4,118 @@ import ServiceAPI
 
 /// A server, a volume or a database.
 struct ScheduleSubject {
-    let id, name: String
+    let resource: ScheduledResource
+    let id, projectID, name: String
+    let createdAt: Int64
     var tags: [String] = []
     /// In GiB.
     var size = 0
+    /// A server's volumes, or that of a database.
+    var volumeIDs: [VolumeID] = []
+    /// Whether it has no data yet, or never will.
+    var isEmpty = false
+    /// Whether the backup of another subject has its data: that of a volume's server, or of a replica's primary.
+    var isPartOfAnother = false
+
+    /// Whether its owner has said that it needs no backup.
+    var isExempt: Bool { tags.contains(Schedule.exemptionTag + (resource == .volume ? "=true" : "")) }
 }
 
-/// What has become of a run's snapshot or backup.
-struct ScheduleProduct {
-    let condition: VolumeCondition
-    var problem: String?
-    var isProtected = false
-}
+/// Lists what schedules can work on.
+struct ScheduleSubjects {
+    /// The few columns of a server that are needed.
+    private struct ServerRow: Record {
+        static let table = Server.table
 
-/// What a schedule works on. It has the rights and the quotas of a member of the subject's project.
-protocol ScheduleSubjects {
-    func all() throws -> [ScheduleSubject]
-    /// Starts the snapshot or the backup, unless an earlier call has, and returns its id.
-    func begin(_ run: ScheduleRun) throws -> String
-    /// `nil` if it is gone.
-    func product(_ id: String) throws -> ScheduleProduct?
-    func delete(_ id: String) throws
-    /// The project's quotas, by resource.
-    func limits() throws -> [String: Int]
-}
+        let id: ServerID
+        let projectID, name: String
+        let tags: [String]
+        let disks: [ServerDisk]
+        let vmState: ServerState
+        let launchedAt: Int64?
+        let createdAt: Int64
+    }
 
-extension Schedule {
-    fileprivate var caller: Caller { .member(OwnMoves.user, of: projectID) }
+    let context: Context
+    /// `nil` for all projects.
+    let project: String?
 
-    func subjects(in context: Context) throws -> any ScheduleSubjects {
-        let volumes = try context.volumes(as: scope == .cloud ? .nova : caller, "")
+    /// For `.everything`, each piece of data is in one subject only.
+    func all(_ resource: ScheduledResource) throws -> [ScheduleSubject] {
         switch resource {
-        case .server: return ScheduledServers(schedule: self, context: context, volumes: volumes)
-        case .volume: return ScheduledVolumes(schedule: self, volumes: volumes)
-        case .database:
-            let client = DatabaseClient(try context.service("database"), as: caller, requestID: "")
-            return ScheduledDatabases(schedule: self, client: client)
+        case .server: return try servers()
+        case .volume: return try volumes(beside: [])
+        case .database: return try databases()
+        case .everything:
+            let servers = try servers()
+            return try (servers + volumes(beside: servers) + databases()).filter { !$0.isPartOfAnother }
         }
     }
 
+    /// One server, also that of a database.
+    static func server(_ id: ServerID, in rows: SQLConnection) throws -> ScheduleSubject? {
+        try servers(where: Page.Filter("id = ?", [id.sql]), in: rows).first
+    }
+
+    private func servers() throws -> [ScheduleSubject] {
+        try context.read { try Self.servers(where: Page.Filter("project_id", is: project), in: $0) }
+            .filter { !$0.isPartOfAnother }
+    }
+
+    private static func servers(where filter: Page.Filter, in rows: SQLConnection) throws -> [ScheduleSubject] {
+        let query = """
+            SELECT id, project_id, name, tags, disks, vm_state, launched_at, created_at FROM server
+            WHERE deleted_at IS NULL AND \(filter.sql) ORDER BY number
+            """
+        return try rows.rows(query, filter.values).map { row in
+            let server = try ServerRow(row)
+            return ScheduleSubject(
+                resource: .server, id: server.id.text, projectID: server.projectID, name: server.name,
+                createdAt: server.createdAt, tags: server.tags,
+                size: server.disks.filter(\.isProtected).reduce(0) { $0 + $1.size },
+                volumeIDs: server.disks.filter(\.isProtected).map(\.volumeID),
+                isEmpty: server.launchedAt == nil && [.building, .error].contains(server.vmState),
+                isPartOfAnother: DatabaseProject.owner(of: server.projectID) != nil)
+        }
+    }
+
+    /// Volumes have no tags, so each property counts as the tag `KEY=VALUE`.
+    private func volumes(beside servers: [ScheduleSubject]) throws -> [ScheduleSubject] {
+        let attached = Set(servers.filter { !$0.isEmpty }.flatMap(\.volumeIDs))
+        return try context.volumes(as: .nova, "").allVolumes(of: project).compactMap { volume in
+            guard let owner = volume.projectID, owner != VolumeClient.serverDiskProject,
+                DatabaseProject.owner(of: owner) == nil
+            else { return nil }
+            return ScheduleSubject(
+                resource: .volume, id: volume.id.text, projectID: owner, name: volume.name.nonEmpty ?? volume.id.text,
+                createdAt: volume.createdAt.microseconds, tags: volume.metadata.map { "\($0)=\($1)" },
+                size: volume.size, volumeIDs: [volume.id],
+                isEmpty: [.deleting, .errorDeleting].contains(volume.status),
+                isPartOfAnother: attached.contains(volume.id))
+        }
+    }
+
+    private func databases() throws -> [ScheduleSubject] {
+        try context.databases(as: .nova).instances(of: project).map { instance in
+            ScheduleSubject(
+                resource: .database, id: instance.id.text, projectID: instance.tenantID, name: instance.name,
+                createdAt: instance.created.microseconds, volumeIDs: instance.volumeID.map { [$0] } ?? [],
+                isEmpty: instance.volumeID == nil, isPartOfAnother: instance.replicaOf != nil)
+        }
+    }
+}
+
+extension Schedule {
+    /// What it could cover.
+    func candidates(in context: Context) throws -> [ScheduleSubject] {
+        try ScheduleSubjects(context: context, project: scope == .cloud ? nil : projectID).all(resource)
+    }
+
     func covers(_ subject: ScheduleSubject) -> Bool {
+        guard [subject.resource, .everything].contains(resource), scope == .cloud || subject.projectID == projectID
+        else { return false }
         // A member cannot leave an administrator's schedule.
-        guard scope == nil else { return scope == .cloud || !subject.tags.contains(Self.exemptionTag) }
+        guard scope == nil else { return !subject.isEmpty && (scope == .cloud || !subject.isExempt) }
         return names.contains(subject.id) || names.contains(subject.name) || tag.map(subject.tags.contains) == true
     }
 
@@ -54,150 +124,32 @@ extension Schedule {
         let found = all.filter(covers)
         return (found, names.filter { name in !found.contains { $0.id == name || $0.name == name } })
     }
-}
 
-extension Server {
-    /// In SQL. One that has never started has nothing to lose, and a database instance has backups of its own.
-    static let needsProtection = """
-        (launched_at IS NOT NULL OR vm_state NOT IN ('building', 'error'))
-        AND substr(project_id, 1, \(DatabaseProject.prefix.count)) <> '\(DatabaseProject.prefix)'
-        """
-}
-
-private struct ScheduledServers: ScheduleSubjects {
-    let schedule: Schedule
-    let context: Context
-    let volumes: VolumeClient
-
-    func all() throws -> [ScheduleSubject] {
-        var filter = Page.Filter("deleted_at IS NULL", [])
-        if schedule.scope != .cloud { filter.add("project_id = ?", [.text(schedule.projectID)]) }
-        if schedule.scope != nil { filter.add(Server.needsProtection, []) }
-        return try context.read { try Server.all(where: "\(filter.sql) ORDER BY number", filter.values, in: $0) }
-            .map { server in
-                ScheduleSubject(
-                    id: server.id.text, name: server.name, tags: server.tags,
-                    size: server.protectedDisks.reduce(0) { $0 + $1.size })
-            }
-    }
-
-    func limits() throws -> [String: Int] { try volumes.limits(of: schedule.projectID) }
-
-    func begin(_ run: ScheduleRun) throws -> String {
-        let server = ServerID(run.subjectID)
-        let name = run.productName(in: schedule)
-        var query = RestorePointQuery()
-        query.serverID = [server]
-        query.name = [name]
-        query.list.allTenants = schedule.scope == .cloud
-        if let point = try volumes.restorePoints(query).first(where: { $0.status != .deleting }) {
-            return point.id.text
-        }
-        var request = CreateServerPointRequest()
-        request.name = name
-        request.target = schedule.target
-        let owner = try context.read { try Server.find(server, in: $0) }?.projectID
-        return try client(for: owner, run.requestID).take(schedule.kind, of: server, request).id.text
-    }
-
-    func product(_ id: String) throws -> ScheduleProduct? {
-        try volumes.find(RestorePointView.self, RestorePointID(id)).map {
-            ScheduleProduct(
-                condition: $0.condition, problem: $0.failReason, isProtected: $0.isProtected)
-        }
-    }
-
-    func delete(_ id: String) throws {
-        guard let point = try volumes.find(RestorePointView.self, RestorePointID(id)) else { return }
-        try client(for: point.projectID, "").delete(schedule.kind, point.id)
-    }
-
-    private func client(for owner: String?, _ requestID: String) throws -> ComputeClient {
-        let project = schedule.scope == .cloud ? owner ?? schedule.projectID : schedule.projectID
-        return ComputeClient(
-            try context.service("compute"), as: .member(OwnMoves.user, of: project), requestID: requestID)
+    /// What its runs record as their `subjectID`.
+    func key(of subject: ScheduleSubject) -> String {
+        guard isWide, subject.resource != .server else { return subject.id }
+        return "\(subject.resource.rawValue)/\(subject.projectID)/\(subject.id)"
     }
 }
 
-private struct ScheduledVolumes: ScheduleSubjects {
-    let schedule: Schedule
-    let volumes: VolumeClient
-
-    /// Volumes have no tags, so each property counts as the tag `KEY=VALUE`.
-    func all() throws -> [ScheduleSubject] {
-        try volumes.allVolumes().map { volume in
-            ScheduleSubject(
-                id: volume.id.text, name: volume.name.nonEmpty ?? volume.id.text,
-                tags: volume.metadata.map { "\($0)=\($1)" },
-                size: volume.size)
-        }
+extension ScheduleRun {
+    /// The parts of its `subjectID`, for a volume or a database of a wide schedule.
+    var key: (resource: ScheduledResource, projectID: String, id: String)? {
+        let parts = subjectID.split(separator: "/").map(String.init)
+        guard parts.count == 3, let resource = ScheduledResource(rawValue: parts[0]) else { return nil }
+        return (resource, parts[1], parts[2])
     }
 
-    func limits() throws -> [String: Int] { try volumes.limits(of: schedule.projectID) }
+    var plainSubjectID: String { key?.id ?? subjectID }
 
-    func begin(_ run: ScheduleRun) throws -> String {
-        // The id makes the name unique among the volumes of a run.
-        let name = run.productName(in: schedule) + run.id.text.suffix(8)
-        let snapshot = SnapshotID(run.id.text)
-        let earlier =
-            try schedule.kind == .snapshot
-            ? volumes.find(SnapshotView.self, snapshot)?.id.text
-            : volumes.list(BackupView.self, named: name).first?.id.text
-        if let earlier { return earlier }
-        let volume = try volumes.show(VolumeView.self, VolumeID(run.subjectID))
-        guard volume.condition == .failed || [.available, .inUse].contains(volume.status) else {
-            throw Fault(503, "The volume is \(volume.status.rawValue).")
-        }
-        guard schedule.kind == .snapshot else {
-            return try volumes.backUp(volume: volume.id, named: name, to: schedule.target).text
-        }
-        return try volumes.ensure(NewSnapshot(id: snapshot, volumeID: volume.id, name: name)).id.text
-    }
-
-    func product(_ id: String) throws -> ScheduleProduct? {
-        guard schedule.kind == .backup else { return try product(of: volumes.find(SnapshotView.self, SnapshotID(id))) }
-        guard let backup = try volumes.find(BackupView.self, BackupID(id)) else { return nil }
-        guard !backup.isDamaged else { return ScheduleProduct(condition: .failed, problem: backup.failReason) }
-        var found = try product(of: backup)
-        found?.isProtected = backup.isProtected
-        return found
-    }
-
-    private func product(of view: (some VolumeData)?) throws -> ScheduleProduct? {
-        guard let view else { return nil }
-        let problem = try view.condition == .failed ? volumes.problem(of: view.id) : nil
-        return ScheduleProduct(condition: view.condition, problem: problem)
-    }
-
-    func delete(_ id: String) throws {
-        _ =
-            try schedule.kind == .snapshot
-            ? volumes.delete(SnapshotView.self, SnapshotID(id)) : volumes.delete(BackupView.self, BackupID(id))
+    /// The project of its subject.
+    func projectID(in schedule: Schedule, _ rows: SQLConnection) throws -> String {
+        guard schedule.scope == .cloud else { return schedule.projectID }
+        return try key?.projectID ?? Server.find(ServerID(subjectID), in: rows)?.projectID ?? schedule.projectID
     }
 }
 
-private struct ScheduledDatabases: ScheduleSubjects {
-    let schedule: Schedule
-    let client: DatabaseClient
-
-    func all() throws -> [ScheduleSubject] {
-        try client.instances().map { ScheduleSubject(id: $0.id.text, name: $0.name) }
-    }
-
-    func begin(_ run: ScheduleRun) throws -> String {
-        let name = run.productName(in: schedule)
-        let instance = DatabaseInstanceID(run.subjectID)
-        let earlier = try client.backups(of: instance).first { $0.name == name }
-        return try (earlier ?? client.backUp(instance, named: name, to: schedule.target)).id.text
-    }
-
-    func limits() throws -> [String: Int] { ["backups": try client.maxBackups()] }
-
-    func product(_ id: String) throws -> ScheduleProduct? {
-        try client.find(backup: DatabaseBackupID(id)).map {
-            ScheduleProduct(condition: $0.condition, problem: $0.fault)
-        }
-    }
-
-    func delete(_ id: String) throws { try client.delete(backup: DatabaseBackupID(id)) }
+extension ServerDisk {
+    /// Whether its server's snapshots and backups have it.
+    var isProtected: Bool { isInGuest && ![.rescue, .backup].contains(role) }
 }

@@ -41,7 +41,7 @@ extension ScheduleRunView {
         self.init()
         id = run.id
         scheduleID = run.scheduleID
-        subjectID = run.subjectID
+        subjectID = run.plainSubjectID
         subjectName = run.subjectName
         status = run.status
         productID = run.productID

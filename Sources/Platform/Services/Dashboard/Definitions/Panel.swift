@@ -98,6 +98,8 @@ struct Panel: Sendable {
     let hasPeriod: Bool
     /// Whether the API's pages hold partial sums, so that rows with the same key have to be added up.
     let isSummed: Bool
+    /// A second report whose rows are added to those sums.
+    let plus: APICall?
     let filter: Condition
     /// What the rows of a list that is not paged are sorted by.
     let order: Template?
@@ -107,6 +109,7 @@ struct Panel: Sendable {
     let status: Template?
     /// The project of a resource. With it, administrators can list those of all projects.
     let owner: Template?
+    let forAll: AllProjectsTable?
     /// The label and address of the page above a detail page, if that is not the list.
     let up: [Template]
     let columns, facts: [Labeled]
@@ -143,6 +146,7 @@ struct Panel: Sendable {
         isPaged = definition.flag("paged")
         hasPeriod = definition.flag("period")
         isSummed = definition.flag("summed")
+        plus = try definition.call("plus")
         filter = try definition.condition("where")
         order = try definition.template("order")
         key = try definition.template("key", or: "{id}")
@@ -150,6 +154,7 @@ struct Panel: Sendable {
         link = try definition.template("link")
         status = try definition.template("status")
         owner = try definition.template("owner")
+        forAll = try definition.object("for_all", AllProjectsTable.init)
         up = try (definition["up"]?.array ?? []).map { try Template($0.plain) }
         columns = try definition.labeled("columns")
         facts = try definition.labeled("facts")
@@ -169,6 +174,21 @@ struct Panel: Sendable {
     var noun: String {
         let isAbbreviation = title.prefix { $0 != " " }.dropFirst().contains(where: \.isUppercase)
         return isAbbreviation ? title : title.prefix(1).lowercased() + title.dropFirst()
+    }
+}
+
+/// How a panel's table differs while it lists all projects.
+struct AllProjectsTable: Sendable {
+    /// The labels of the columns that make room.
+    let omitted: [String]
+    let columns: [Labeled]
+    /// Its response is a variable for the columns.
+    let load: APICall?
+
+    init(_ definition: Definition) throws {
+        omitted = (definition["without"]?.array ?? []).map(\.plain)
+        columns = try definition.labeled("columns")
+        load = try definition.call("load")
     }
 }
 
@@ -223,6 +243,8 @@ struct Section: Sendable {
     let isOptional: Bool
     /// Whether it is folded away at the end of the page, with the other quotas.
     let isQuota: Bool
+    /// Whether a table has the rows of all projects for an administrator.
+    let isOfAllProjects: Bool
     let service: String?
     let condition: Condition
     /// Its response replaces the page's resource.
@@ -234,6 +256,7 @@ struct Section: Sendable {
         tab = definition.string("tab")
         isOptional = definition.flag("optional")
         isQuota = definition.flag("quota")
+        isOfAllProjects = definition.flag("all")
         self.service = service
         condition = try definition.condition("when")
         call = try definition.call("request")

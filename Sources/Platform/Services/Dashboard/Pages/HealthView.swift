@@ -1,7 +1,7 @@
 import JSON
 import PlatformKit
 
-/// What runs in a project and what has failed, for the top of the overview.
+/// What runs in a project and what has failed, for the top of the overview. An administrator sees all projects.
 struct HealthView {
     let page: Page
 
@@ -12,26 +12,28 @@ struct HealthView {
         let panels = page.visit.site.panels.all.filter { $0.health != nil && page.isOffered($0) }
         var (counts, problems): ([View], [View]) = ([], [])
         for panel in panels {
+            var resources = Resources(page: page, panel: panel, scope: page.scope)
+            resources.listAllProjects()
             do {
-                let resources = Resources(page: page, panel: panel, scope: page.scope)
                 let (items, next) = try resources.list(limit: Self.maxChecked)
                 problems += self.problems(among: items, of: resources)
-                if next != nil { problems.append(note("Only the first 1,000 were checked.", on: panel)) }
-                if let count = count(of: items, in: panel) { counts.append(count) }
+                if next != nil { problems.append(note("Only the first 1,000 were checked.", on: resources)) }
+                if let count = count(of: items, in: resources) { counts.append(count) }
             } catch {
                 let reason = page.visit.dashboard.fault(of: error).message
-                problems.append(note("They could not be checked. \(reason)", on: panel))
+                problems.append(note("They could not be checked. \(reason)", on: resources))
             }
         }
         guard !panels.isEmpty else { return nil }
         return ["template": "health", "counts": counts, "problems": problems, "hasProblems": !problems.isEmpty]
     }
 
-    private func count(of items: [JSONValue], in panel: Panel) -> View? {
+    private func count(of items: [JSONValue], in resources: Resources) -> View? {
+        let panel = resources.panel
         guard let health = panel.health, let word = health.word, !items.isEmpty else { return nil }
         let working = items.count { health.working.holds(in: page.scope.with($0)) }
         return [
-            "title": panel.title, "icon": panel.icon, "href": Address.of(panel.id), "word": word,
+            "title": panel.title, "icon": panel.icon, "href": address(of: resources), "word": word,
             "working": Format.number(Double(working)), "total": Format.number(Double(items.count)),
         ]
     }
@@ -46,16 +48,20 @@ struct HealthView {
             let cause = page.parts(of: health.cause, in: scope)
             return [
                 "icon": panel.icon, "kind": panel.title, "name": resources.name(of: scope.item),
-                "href": resources.address(of: scope.item) ?? Address.of(panel.id),
+                "href": resources.address(of: scope.item) ?? address(of: resources),
                 "parts": (panel.status.map { page.parts(of: $0, in: scope) } ?? []) + cause,
             ]
         }
         let more = failed.count - listed.count
-        return listed + (more > 0 ? [note("\(more) more have failed.", on: panel)] : [])
+        return listed + (more > 0 ? [note("\(more) more have failed.", on: resources)] : [])
     }
 
-    private func note(_ text: String, on panel: Panel) -> View {
-        let part: View = ["text": text]
-        return ["icon": panel.icon, "name": panel.title, "href": Address.of(panel.id), "parts": [part]]
+    private func note(_ text: String, on resources: Resources) -> View {
+        let (panel, part): (Panel, View) = (resources.panel, ["text": text])
+        return ["icon": panel.icon, "name": panel.title, "href": address(of: resources), "parts": [part]]
+    }
+
+    private func address(of resources: Resources) -> String {
+        Address.of(resources.panel.id, [("all", resources.allParameter)])
     }
 }

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Shows people and resources by name where the APIs give ids.
 extension Page {
@@ -8,6 +9,7 @@ extension Page {
 
     /// The name of a resource, linked to its page if the user can see it.
     func link(to id: String, in panelID: String) -> View {
+        if panelID == "projects", let owner = DatabaseProject.owner(of: id) { return link(to: owner, in: panelID) }
         if let name = name(of: id, in: panelID) { return ["text": name, "href": address(of: id, in: panelID)] }
         let others = ["users": "Someone outside this project", "projects": "Another project"]
         let text = scope["$manager"].isTrue ? nil : others[panelID]

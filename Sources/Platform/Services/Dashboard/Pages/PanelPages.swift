@@ -18,9 +18,8 @@ struct PanelPages {
 
     private func list(_ resources: Resources) throws -> WebResponse {
         var resources = resources
-        let canListAll = panel.owner != nil && page.scope["$admin"].isTrue
-        let (search, all) = (query["q"], canListAll && query["all"] != nil ? "1" : nil)
-        if all != nil { (resources.scope["$all"], resources.scope["$own"]) = (true, .null) }
+        if query["all"] != nil { resources.listAllProjects() }
+        let (search, all, canListAll) = (query["q"], resources.allParameter, resources.canListAllProjects)
         let period = try panel.hasPeriod ? Period(query) : nil
         if let period { resources.scope["$period"] = period.value }
         let filters = panel.filters.filter { $0.condition.holds(in: resources.scope) }
@@ -210,12 +209,14 @@ struct PanelPages {
             guard let panel = try? page.panel(name) else { return nil }
             var resources = Resources(page: page, panel: panel, scope: page.scope)
             if !id.isEmpty { resources.belong(to: scope.item, "\(self.panel.id)/\(id)") }
+            if section.isOfAllProjects { resources.listAllProjects() }
             let (items, next) = try resources.list()
             if section.isOptional, items.isEmpty { return nil }
             var table = resources.table(items)
             table.set("toolbar", resources.toolbar(isPrimary: false))
             table.set("isCompact", true)
-            table.set("next", next.map { Address.of(name, [("parent", resources.parent), ("marker", $0)]) })
+            let kept = [("parent", resources.parent), ("all", resources.allParameter)]
+            table.set("next", next.map { Address.of(name, kept + [("marker", $0)]) })
             return table
         case .facts(let labeled):
             let facts = page.facts(labeled, in: scope)

@@ -12,7 +12,8 @@ extension Resources {
             return panel.columns.filter { $0.label != "Type" }
         }
         guard let owner = panel.owner, scope["$all"].isTrue else { return panel.columns }
-        return panel.columns + [Labeled(label: "Project", template: owner)]
+        let kept = panel.columns.filter { panel.forAll?.omitted.contains($0.label) != true }
+        return kept + (panel.forAll?.columns ?? []) + [Labeled(label: "Project", template: owner)]
     }
 
     /// With the response of the panel's `load`, whose failure does not take the list with it.
@@ -21,6 +22,9 @@ extension Resources {
         scope["$rows"] = .array(items)
         if let load = panel.load, load.condition?.holds(in: scope) ?? true {
             scope["$loaded"] = (try? page.api.perform(load, in: scope)) ?? JSONValue.null
+        }
+        if scope["$all"].isTrue, let load = panel.forAll?.load {
+            scope[load.variable] = (try? page.api.perform(load, in: scope)) ?? JSONValue.null
         }
         return scope
     }
@@ -81,7 +85,7 @@ extension Resources {
         guard next == nil else { throw Fault(413, "An export has at most 10,000 rows. Narrow it with a search.") }
         var exported = panel.exported
         if !exported.contains(where: { $0.label == "Project" }) {
-            exported += self.columns.dropFirst(panel.columns.count)
+            exported += self.columns.filter { column in !panel.columns.contains { $0.label == column.label } }
         }
         let (scope, columns) = (loadedScope(for: items), panel.exported.isEmpty ? self.columns : exported)
         let rows = items.map { item in line([key(of: item)] + columns.map { $0.template.text(in: scope.with(item)) }) }

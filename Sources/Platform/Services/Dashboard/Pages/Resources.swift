@@ -33,6 +33,15 @@ struct Resources {
         parent = reference
     }
 
+    var canListAllProjects: Bool { panel.owner != nil && scope["$admin"].isTrue }
+    /// The value of `all` in the addresses of these resources.
+    var allParameter: String? { scope["$all"].isTrue ? "1" : nil }
+
+    /// Does nothing unless the user and the panel can.
+    mutating func listAllProjects() {
+        if canListAllProjects { (scope["$all"], scope["$own"]) = (true, .null) }
+    }
+
     func key(of item: JSONValue) -> String { panel.key.text(in: scope.with(item)) }
     func name(of item: JSONValue) -> String { text(of: panel.name, in: scope.with(item)) }
 
@@ -111,16 +120,20 @@ struct Resources {
     private func sums(_ call: APICall) throws -> [JSONValue] {
         var (whole, totals, query): (APICall, [String: JSONValue], String?) = (call, [:], nil)
         whole.key = []
-        for _ in 0..<Self.maxSummedPages {
-            let response = try page.api.perform(whole, in: scope, query: query)
-            for row in response.at(call.key[...]).elements {
-                let earlier = totals[key(of: row)]
+        func add(_ rows: JSONValue) {
+            for row in rows.elements {
+                let earlier = totals[key(of: row)] ?? .object([])
                 let members = (row.members ?? []).map { member -> JSONMember in
-                    guard let new = member.value.double, let old = earlier?[member.name]?.double else { return member }
+                    guard let new = member.value.double, let old = earlier[member.name]?.double else { return member }
                     return JSONMember(member.name, .number(old + new))
                 }
-                totals[key(of: row)] = JSONValue.object(members)
+                totals[key(of: row)] = earlier.with(members)
             }
+        }
+        if let plus = panel.plus, plus.condition?.holds(in: scope) ?? true { add(try page.api.perform(plus, in: scope)) }
+        for _ in 0..<Self.maxSummedPages {
+            let response = try page.api.perform(whole, in: scope, query: query)
+            add(response.at(call.key[...]))
             let next = response.at([call.key.joined() + "_links", "href"]).plain
             guard let marker = Fields(Array(next.drop { $0 != "?" }.dropFirst().utf8))["marker"] else {
                 return totals.sorted { $0.key < $1.key }.map(\.value)

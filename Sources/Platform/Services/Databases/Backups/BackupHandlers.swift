@@ -71,9 +71,10 @@ struct BackupHandlers: Sendable {
             let version = try instance.version(in: rows)
             try version.engine.require(.backup, for: "create_backup")
             try instance.requireIdle(healthy: true)
-            try Usage.require(["backups": 1], in: instance.projectID, rows)
+            let user = OperatorBackup.user(for: call, in: instance.projectID)
+            if user != OperatorBackup.user { try Usage.require(["backups": 1], in: instance.projectID, rows) }
             let backup = Backup(
-                id: DatabaseBackupID(context.world.newID()), projectID: instance.projectID, userID: call.userID,
+                id: DatabaseBackupID(context.world.newID()), projectID: instance.projectID, userID: user,
                 name: request.name, description: request.description,
                 instanceID: instance.id, versionID: version.id,
                 parentID: try parent(request.parentID, isIncremental: request.incremental, of: instance, rows),
@@ -109,6 +110,7 @@ struct BackupHandlers: Sendable {
     /// A deletion that fails would leave the backup in a status in which it cannot be restored.
     private func requireDeletableCopies(_ call: Call) throws {
         let backup = try context.read { try call.find(Backup.self, in: $0) }
+        try OperatorBackup.requireAccess(call, toBackupOf: backup.userID)
         let volumes = try context.cloud(for: backup.projectID, call.id).volumes
         for copy in try volumes.list(BackupView.self, named: backup.id.text) {
             let isReadOnly = try volumes.backupTargets().contains { $0.name == copy.container && $0.isReadOnly }

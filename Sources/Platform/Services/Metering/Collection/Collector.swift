@@ -131,6 +131,7 @@ struct Collector: Sendable {
             let percent = cpu.elapsed.map { Double(cpu.increase) / 10 / Double($0) / Double(max(1, guest.vcpus)) }
             let own: [Sample] = [
                 ("cpu", "ns", Double(guest.cpuNanoseconds)), ("memory.resident", "MiB", Double(guest.usedMemoryMiB)),
+                ("uptime", "s", Double(guest.uptimeSeconds)),
                 ("cpu_util", "%", percent.map { min(100, ($0 * 100).rounded() / 100) }),
             ]
             try add(own, to: server, at: now, in: rows)

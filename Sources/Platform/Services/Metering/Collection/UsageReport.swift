@@ -20,6 +20,8 @@ struct UsageView: Document {
     /// How much of one item a project has used.
     struct Line: Document {
         var projectID = ""
+        /// `nil` for a project that has been deleted.
+        var projectName: String?
         var item = ""
         var variant = ""
         var amount = 0.0
@@ -31,17 +33,62 @@ struct UsageView: Document {
     var usage: [Line] = []
 }
 
+/// The period of the totals.
+struct UsageTotalsQuery: Query {
+    static let unknownMembers: UnknownMembers? = .refused
+    var start, stop: GivenTime?
+}
+
+/// What each project has used in a period besides servers.
+struct UsageTotalsView: Document {
+    /// One project's sums.
+    struct Totals: Document {
+        var projectID = ""
+        var projectName: String?
+        var databaseHours = 0.0
+        @Field("volume_gib_hours") var volumes = 0.0
+        @Field("backup_gib_hours") var backups = 0.0
+        @Field("object_gib_hours") var objects = 0.0
+
+        fileprivate mutating func add(_ line: UsageView.Line) {
+            switch line.item {
+            case "database": databaseHours += line.amount
+            case "volume", "database_volume": volumes += line.amount
+            case "backup", "server_backup", "database_backup": backups += line.amount
+            case "objects": objects += line.amount
+            default: break
+            }
+        }
+    }
+
+    var projects: [Totals] = []
+}
+
+/// A project, as the identity service shows it.
+private struct NamedProject: Document {
+    static let envelope: Envelope = "project"
+
+    var name = ""
+}
+
 /// Reports usage as JSON or CSV.
 struct UsageReport: Sendable {
     private typealias Line = UsageView.Line
 
-    private static let columns = ["project_id", "item", "variant", "amount", "unit", "start", "stop", "variant_id"]
+    private static let columns = [
+        "project_id", "item", "variant", "amount", "unit", "start", "stop", "variant_id", "project_name",
+    ]
 
     let database: Database
     let service: @Sendable (_ name: String) -> LocalService?
     let world: World
 
-    var routes: [Route] { [Route(.get, "/v1/usage", .reader("metric:get_usage"), run: report)] }
+    var routes: [Route] {
+        [
+            Route(.get, "/v1/usage", .reader("metric:get_usage"), run: report),
+            Route(.get, "/v1/usage/projects", .admin("metric:get_usage:all_projects"), run: totals),
+        ]
+    }
 
     /// Adds bytes or requests to the hour of `time`.
     static func add(
@@ -61,15 +108,12 @@ struct UsageReport: Sendable {
     private func report(_ call: Call, _ query: UsageQuery) throws
         -> EitherResponse<UsageView, FullResponse<Reply.Stream>>
     {
-        let now = world.time
-        let start = try query.start?.resolved(now: now) ?? Period.calendar(.month).range(containing: now).lowerBound
-        let stop = try query.stop?.resolved(now: now) ?? now
-        guard start <= stop else { throw Fault.input("start is after stop") }
+        let (start, stop) = try period(from: query.start, to: query.stop)
         let project = query.allProjects ? nil : query.projectID ?? call.rights.project
         guard call.rights.readsAll || project == call.rights.project else {
             throw Fault.forbidden("metric:get_usage:all_projects")
         }
-        let lines = try lines(of: project, from: start, to: max(start, min(stop, now)))
+        let lines = try lines(of: project, from: start, to: stop)
         let view = UsageView(start: Moment(time: start), stop: Moment(time: stop), usage: lines)
         guard query.format == .csv else { return .first(view) }
         let bytes = ByteBuffer(string: try csv(view))
@@ -77,8 +121,30 @@ struct UsageReport: Sendable {
         return .second(FullResponse(stream, headers: [("Content-Type", "text/csv; charset=utf-8")]))
     }
 
+    private func totals(_ call: Call, _ query: UsageTotalsQuery) throws -> UsageTotalsView {
+        let (start, stop) = try period(from: query.start, to: query.stop)
+        var view = UsageTotalsView()
+        for line in try lines(of: nil, from: start, to: stop) {
+            if view.projects.last?.projectID != line.projectID {
+                view.projects.append(UsageTotalsView.Totals(projectID: line.projectID, projectName: line.projectName))
+            }
+            view.projects[view.projects.count - 1].add(line)
+        }
+        return view
+    }
+
+    /// By default, the current month until now.
+    private func period(from first: GivenTime?, to last: GivenTime?) throws -> (start: Int, stop: Int) {
+        let now = world.time
+        let start = try first?.resolved(now: now) ?? Period.calendar(.month).range(containing: now).lowerBound
+        let stop = try last?.resolved(now: now) ?? now
+        guard start <= stop else { throw Fault.input("start is after stop") }
+        return (start, stop)
+    }
+
     /// The database adds up the spans and hours, so that only the lines of the report are in memory.
-    private func lines(of project: String?, from start: Int, to stop: Int) throws -> [Line] {
+    private func lines(of project: String?, from start: Int, to end: Int) throws -> [Line] {
+        let stop = max(start, min(end, world.time))
         let scope = project == nil ? "" : "AND project_id = ?3"
         let values: [SQLValue] = [.int(start), .int(stop)] + (project.map { [SQLValue.text($0)] } ?? [])
         let seconds = """
@@ -111,9 +177,14 @@ struct UsageReport: Sendable {
         for (key, total) in keyed.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard let total, total > 0 else { continue }
             let (unit, size) = Self.unit(of: key[1])
-            lines.append(Line(projectID: key[0], item: key[1], variant: key[2], amount: total / size, unit: unit))
+            let name = try lines.last?.projectID == key[0] ? lines.last?.projectName : name(ofProject: key[0])
+            lines.append(Line(projectID: key[0], projectName: name, item: key[1], variant: key[2], amount: total / size, unit: unit))
         }
         return lines
+    }
+
+    private func name(ofProject id: String) throws -> String? {
+        try service("identity")?.readIfPresent(NamedProject.self, ["v3", "projects", id], world)?.name
     }
 
     /// The unit of an item, and how much of a total makes one.
@@ -139,7 +210,7 @@ struct UsageReport: Sendable {
             return [line.projectID, line.item, name].map(CSV.spreadsheetCell) + [
                 Self.withoutExponent(String(line.amount))
             ]
-                + [line.unit, start, stop, line.variant].map(CSV.spreadsheetCell)
+                + [line.unit, start, stop, line.variant, line.projectName ?? ""].map(CSV.spreadsheetCell)
         }
         return "\u{FEFF}" + ([Self.columns] + rows).map { $0.joined(separator: ",") + "\r\n" }.joined()
     }

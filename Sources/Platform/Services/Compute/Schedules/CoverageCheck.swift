@@ -1,0 +1,87 @@
+import PlatformKit
+import SQL
+import ServiceAPI
+import Synchronization
+import Timetables
+
+/// Finds the servers, volumes and databases that no schedule backs up, or that have no recent backup outside this store.
+struct CoverageCheck {
+    /// What lacks protection.
+    struct Gaps {
+        var unscheduled: [ScheduleSubject] = []
+        var overdue: [ScheduleSubject] = []
+    }
+
+    let context: Context
+
+    private static let day = Timetable.secondsPerDay * Moment.second
+
+    var healthCheck: HealthCheck {
+        let known = Mutex(Gaps())
+        return HealthCheck("offsite-backups", every: .seconds(30)) { outcome in
+            do {
+                let found = try gaps()
+                known.withLock { $0 = found }
+            } catch  where error.isInterruption || (error as? Fault)?.status == 503 {
+                // Other checks report a service that is down. The last result holds meanwhile.
+            }
+            let gaps = known.withLock { $0 }
+            let schedule =
+                "a schedule (`ringfort schedule create NAME --backup --everything --all-projects`). Give what needs "
+                + "none the tag `\(Schedule.exemptionTag)`, or for a volume the property `\(Schedule.exemptionTag)=true`."
+            let findings = [
+                Self.note("backup-unscheduled", "no backup schedule", gaps.unscheduled, fix: "Add or resume " + schedule),
+                Self.note(
+                    "backup-overdue", "no recent off-site backup", gaps.overdue,
+                    fix: "Add a target (`ringfort volume backup-target add`), and add or resume " + schedule),
+            ]
+            outcome.findings += findings.compactMap { $0 }
+        }
+    }
+
+    /// A note for the same reason as `schedule-failed`.
+    private static func note(_ code: String, _ lack: String, _ all: [ScheduleSubject], fix: String) -> Finding? {
+        guard !all.isEmpty else { return nil }
+        let names = all.map { "\($0.name) in project \($0.projectID)".withoutControlCharacters }
+        let subjects = zip(all, names).map { subject, name in
+            Finding.Subject(
+                "\(subject.resource.rawValue) \(subject.id)", project: subject.projectID,
+                message: "The \(subject.resource.rawValue) \(name) has \(lack).")
+        }
+        let sentences = [ScheduledResource.server, .volume, .database].compactMap { resource -> String? in
+            let own = zip(all, names).filter { $0.0.resource == resource }.map(\.1)
+            return own.isEmpty ? nil : "These \(resource.plural) have \(lack): \(Finding.list(own))."
+        }
+        return Finding.note(code, sentences.joined(separator: " "), fix: fix).about(subjects: subjects)
+    }
+
+    func gaps() throws -> Gaps {
+        let subjects = try ScheduleSubjects(context: context, project: nil).all(.everything).filter { !$0.isEmpty }
+        let schedules = try context.read { try Schedule.all(where: "kind = 'backup'", in: $0) }
+        let byProject = Dictionary(grouping: schedules.filter { $0.scope != .cloud }, by: \.projectID)
+        let ofCloud = schedules.filter { $0.scope == .cloud }
+        var gaps = Gaps()
+        var due: [(subject: ScheduleSubject, since: Int64)] = []
+        for subject in subjects {
+            let nearby = ofCloud + byProject[subject.projectID, default: []]
+            let own = nearby.filter { $0.covers(subject) }
+            // Where nobody has begun to schedule backups, `backup-overdue` is early enough.
+            if !nearby.isEmpty, !subject.isExempt || !own.isEmpty, own.allSatisfy({ $0.isPaused == true }) {
+                gaps.unscheduled.append(subject)
+            }
+            let offsite = own.filter { $0.target != BackupTargetView.local }
+            if offsite.isEmpty, subject.isExempt { continue }
+            // A run has a day to end.
+            let days = (offsite.map(\.timetable.maxDaysBetweenRuns).min() ?? 1) + 1
+            let limit = context.world.now - Int64(days) * Self.day
+            if subject.createdAt < limit { due.append((subject, limit)) }
+        }
+        guard let oldest = due.map(\.since).min() else { return gaps }
+        let newest = try LastBackups(context: context).offsite(since: oldest)
+        gaps.overdue = due.filter { subject, since in
+            let ids = subject.resource == .server ? [subject.id] : subject.volumeIDs.map(\.text)
+            return !ids.contains { newest[$0, default: .min] >= since }
+        }.map(\.subject)
+        return gaps
+    }
+}
