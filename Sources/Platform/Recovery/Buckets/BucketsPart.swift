@@ -24,7 +24,11 @@ package final class BucketsPart: CopyPart {
     /// Whether `apply` has begun in this process, and has not got through all buckets.
     let isUnfinished = Atomic(false)
     private let lastMark = Mutex<(text: String, expiry: NIODeadline)?>(nil)
+    /// By the name of a target: the buckets with objects and no replica in this node's last copy there.
+    private let unreplicated = Mutex<[String: (names: [String], expiry: NIODeadline)]>([:])
 
+    /// Copies are hourly, so after this time another node is making them.
+    private static let findingLifetime = TimeAmount.hours(3)
     /// The pause between two looks for changes grows with their cost: 100,000 buckets get one in 50 minutes.
     private static let pausePerTable = TimeAmount.milliseconds(30)
     private static let batchSize = 256
@@ -51,11 +55,28 @@ package final class BucketsPart: CopyPart {
 
     package func export(for place: PartPlace, write: (JSONValue) throws -> Void) throws {
         let (users, now) = try readUsers()
+        var names: [String] = []
         try catalog.forEach { found in
+            if !found.isAccount, found.objects > 0, found.remoteDestinations.isEmpty { names.append(found.name.path) }
             var entry = found
             entry.detachLinkKeys(from: users, now: now)
             try write(entry.record)
         }
+        let expiry = loop.eventLoop.now + Self.findingLifetime
+        unreplicated.withLock { [names] in $0[place.target] = (names, expiry) }
+    }
+
+    /// No schedule backs buckets up. A linked site has them all, and checks of its own.
+    package func lag(at place: PartPlace) throws -> Finding? {
+        guard let last = unreplicated.withLock({ $0[place.target] }), !last.names.isEmpty,
+            loop.eventLoop.now < last.expiry, try remotes().values.allSatisfy({ $0.site == nil })
+        else { return nil }
+        return Finding.note(
+            "buckets-not-copied",
+            "These buckets have no replica, so a recovery from \(place.target) would lose their objects: "
+                + "\(Finding.list(last.names)).",
+            fix: "Link a second site (`ringfort site link`), or give those that matter a replication rule."
+        ).about([place.target])
     }
 
     package func plan(_ copy: PartCopy, _ recovery: Recovery) throws {
