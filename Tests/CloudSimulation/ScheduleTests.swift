@@ -166,7 +166,9 @@ struct ScheduleTests {
         let server = try owner.tenant.newServer(attaching: owner.tenant.newVolume())
         let (detached, primary) = (try owner.tenant.newVolume(), try owner.newPair().primary)
         let context = try #require(cloud.node.run).compute.context
-        func unscheduled() throws -> Set<String> { Set(try CoverageCheck(context: context).gaps().unscheduled.map(\.id)) }
+        func unscheduled() throws -> Set<String> {
+            Set(try CoverageCheck(context: context).gaps().unscheduled.map(\.id))
+        }
         try cloud.addSchedule(["name": "servers", "resource": "server", "all_projects": true])
         #expect(try unscheduled() == [detached, primary])
 

@@ -36,7 +36,9 @@ struct SchedulePlace: ParsableArguments {
         guard cloud.access.given.cloud == nil else {
             throw ValidationError("--os-cloud gives no S3 keys. Pass --profile NAME.")
         }
-        try withEndpoint(data: cloud.access.given.data, login: cloud.access.given.login, profile: profile, url: endpoint) {
+        try withEndpoint(
+            data: cloud.access.given.data, login: cloud.access.given.login, profile: profile, url: endpoint
+        ) {
             print(try command($0).text(asJSON: cloud.json))
         }
     }

@@ -74,7 +74,8 @@ struct ScheduleCommand: ParsableCommand {
             try place.run { client in
                 try client.edit(name) { request, old in
                     if let resource = try options.apply(to: &request), resource != old.resource {
-                        throw ValidationError("This schedule is for \(old.resource.plural). Create another for \(resource.plural).")
+                        throw ValidationError(
+                            "This schedule is for \(old.resource.plural). Create another for \(resource.plural).")
                     }
                     try confirm(replacing: old.keep)
                     request.keep = options.retention(over: old.keep)

@@ -72,7 +72,9 @@ package struct ProjectImages {
     private func find(_ name: String) throws -> CloudImage {
         if UUIDText.isOne(name), let image = try session.imageIfVisible(name) { return image }
         let found = try all(where: owned + [("name", name)]).filter { $0.name == name }
-        let id = try found.isEmpty ? nil : session.choose(name, among: found.map { ($0.id, $0.name, $0.owner ?? "-") }, "image")
+        let id =
+            try found.isEmpty
+            ? nil : session.choose(name, among: found.map { ($0.id, $0.name, $0.owner ?? "-") }, "image")
         guard let image = found.first(where: { $0.id == id }) else {
             throw LaunchError("\(session.scope == .all ? "no project has an" : "the project has no") image \(name)")
         }

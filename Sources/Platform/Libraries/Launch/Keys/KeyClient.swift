@@ -103,7 +103,9 @@ package struct KeyClient {
         let found = try all([("name", key)]).map { (id: $0.view.id, name: $0.view.name, project: $0.view.projectID) }
         // The key manager knows the other spellings, such as ARNs.
         let spelled = "/v1/keys/" + RequestTarget.encoded(key)
-        if found.isEmpty, session.scope == .own, let view = try session.ifFound({ try session.get(KeyView.self, .keyManager, spelled) }) {
+        if found.isEmpty, session.scope == .own,
+            let view = try session.ifFound({ try session.get(KeyView.self, .keyManager, spelled) })
+        {
             return "/v1/keys/\(view.id)"
         }
         return try "/v1/keys/" + session.choose(key, among: found, "key")

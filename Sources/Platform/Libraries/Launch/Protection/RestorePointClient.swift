@@ -280,7 +280,8 @@ package struct RestorePointClient {
 
     /// Whether a server has or had this name. An id is looked up in every project anyway.
     private func isKnown(_ server: String) throws -> Bool {
-        try UUIDText.isOne(server) || !session.servers(named: server, in: scope).isEmpty || !points(ofServersNamed: server).isEmpty
+        try UUIDText.isOne(server) || !session.servers(named: server, in: scope).isEmpty
+            || !points(ofServersNamed: server).isEmpty
     }
 
     private func projectID(_ project: String) throws -> String {

@@ -94,7 +94,9 @@ extension ScheduleView {
     fileprivate var row: [String] {
         let chosen = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
         let subjects = allProjects ? "all projects" : all ? "all" : chosen
-        let takes = (resource == .everything ? "\(kind) of everything" : "\(resource) \(kind)") + (target.map { " to \($0)" } ?? "")
+        let takes =
+            (resource == .everything ? "\(kind) of everything" : "\(resource) \(kind)")
+            + (target.map { " to \($0)" } ?? "")
         return [
             name, takes, subjects, ScheduleClient.text(times: times, days: days, zone: timeZone), keep.text,
             nextRun?.text(.secondsWithZone) ?? "-",

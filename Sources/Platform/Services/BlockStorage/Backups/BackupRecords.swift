@@ -46,7 +46,8 @@ struct BackupRecords: Sendable {
             }
             try Usage.require(["backups": 1, "backup_gigabytes": size], in: call.projectID, change)
             var backup = Backup(
-                id: contents.id, projectID: try call.projectID, userID: details.isOperators == true ? OperatorBackup.user : call.userID,
+                id: contents.id, projectID: try call.projectID,
+                userID: details.isOperators == true ? OperatorBackup.user : call.userID,
                 name: try FieldOption.volumeText.check(details.name, named: "name"),
                 description: try FieldOption.volumeText.check(details.description, named: "description"),
                 volumeID: try FieldOption.uuid.check(details.volumeID, named: "volume_id"), size: size,

@@ -79,7 +79,8 @@ struct RecoveredBackups {
             let volume = try Volume.find(details.volumeID, in: merge.rows), volume.projectID == place.project
         else { return }
         var backup = Backup(
-            id: BackupID(id), projectID: volume.projectID, userID: details.isOperators == true ? OperatorBackup.user : volume.userID, name: details.name,
+            id: BackupID(id), projectID: volume.projectID,
+            userID: details.isOperators == true ? OperatorBackup.user : volume.userID, name: details.name,
             description: details.description, volumeID: volume.id, size: Int((manifest.size + 1.gibibytes - 1) >> 30),
             status: .available, container: place.target, archive: place, objectCount: manifest.chunkCount,
             metadata: details.metadata, dataTimestamp: details.dataTimestamp, createdAt: details.dataTimestamp)

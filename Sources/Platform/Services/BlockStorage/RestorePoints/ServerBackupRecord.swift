@@ -44,7 +44,8 @@ struct ServerBackupRecord: StoredValue {
         -> RestorePoint
     {
         RestorePoint(
-            id: id, projectID: project, userID: isOperators == true ? OperatorBackup.user : user, name: name ?? id.text, description: description, kind: .backup,
+            id: id, projectID: project, userID: isOperators == true ? OperatorBackup.user : user, name: name ?? id.text,
+            description: description, kind: .backup,
             serverID: serverID, serverName: serverName, server: server, parts: parts,
             size: parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,
             createdAt: max(0, createdAt), updatedAt: now, lockedUntil: lockEnd.map { $0 * Moment.perSecond })

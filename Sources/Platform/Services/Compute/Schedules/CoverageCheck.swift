@@ -30,7 +30,8 @@ struct CoverageCheck {
                 "a schedule (`ringfort schedule create NAME --backup --everything --all-projects`). Give what needs "
                 + "none the tag `\(Schedule.exemptionTag)`, or for a volume the property `\(Schedule.exemptionTag)=true`."
             let findings = [
-                Self.note("backup-unscheduled", "no backup schedule", gaps.unscheduled, fix: "Add or resume " + schedule),
+                Self.note(
+                    "backup-unscheduled", "no backup schedule", gaps.unscheduled, fix: "Add or resume " + schedule),
                 Self.note(
                     "backup-overdue", "no recent off-site backup", gaps.overdue,
                     fix: "Add a target (`ringfort volume backup-target add`), and add or resume " + schedule),

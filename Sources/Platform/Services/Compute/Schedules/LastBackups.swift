@@ -48,7 +48,9 @@ struct LastBackups: Sendable {
         guard ids.count <= Self.maxServers, ids.allSatisfy(UUIDText.isOne) else {
             throw Fault.invalid("servers", "Give at most \(Self.maxServers) ids, separated by commas.")
         }
-        let servers = try context.read { rows in try ids.compactMap { try ScheduleSubjects.server(ServerID($0), in: rows) } }
+        let servers = try context.read { rows in
+            try ids.compactMap { try ScheduleSubjects.server(ServerID($0), in: rows) }
+        }
         var view = LastBackupView()
         for server in servers {
             view.lastBackups[server.id] = try last(of: server).map { Moment($0).text(.secondsWithZone) } ?? "never"

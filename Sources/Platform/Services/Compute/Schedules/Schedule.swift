@@ -79,7 +79,8 @@ struct ScheduleRun: Record {
     /// Whether a schedule for all projects has made it. Those of release 1.0 do not record `OperatorBackup.user`.
     static func isOperators(_ backup: RestorePointView, in rows: SQLConnection) throws -> Bool {
         try count(
-            where: "schedule_id IN (SELECT id FROM schedule WHERE scope = 'cloud') AND subject_id = ? AND product_id = ?",
+            where:
+                "schedule_id IN (SELECT id FROM schedule WHERE scope = 'cloud') AND subject_id = ? AND product_id = ?",
             [backup.serverID.sql, backup.id.sql], in: rows) > 0
     }
 
@@ -88,7 +89,10 @@ struct ScheduleRun: Record {
             let found = try context.read { rows in
                 let schedules = Dictionary(uniqueKeysWithValues: try Schedule.all(in: rows).map { ($0.id, $0) })
                 return try all(where: "status = 'failed' ORDER BY created_at DESC LIMIT 1000", in: rows).compactMap {
-                    run in try schedules[run.scheduleID].map { (run: run, schedule: $0, project: try run.projectID(in: $0, rows)) }
+                    run in
+                    try schedules[run.scheduleID].map {
+                        (run: run, schedule: $0, project: try run.projectID(in: $0, rows))
+                    }
                 }
             }
             var suspended: [ScheduleID: Bool] = [:]

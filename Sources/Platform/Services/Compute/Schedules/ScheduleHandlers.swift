@@ -85,7 +85,8 @@ struct ScheduleHandlers: Sendable {
         var schedule = Schedule(
             id: ScheduleID(context.world.newID()), projectID: try call.projectID, name: request.name,
             kind: request.kind, resource: request.resource, names: request.names, tag: request.tag,
-            scope: request.allProjects ? .cloud : request.all || request.resource == .everything ? .project : nil, target: request.target,
+            scope: request.allProjects ? .cloud : request.all || request.resource == .everything ? .project : nil,
+            target: request.target,
             timetable: try Timetable(times: request.times, days: request.days, zone: request.timeZone),
             keep: RetentionRule(request.keep), isPaused: request.paused, createdAt: context.world.now)
         schedule.advance(past: schedule.createdAt)
@@ -226,7 +227,9 @@ extension Schedule {
             new.names = []
             new.tag = nil
         } else if fields.$all.isGiven || !fields.names.isEmpty || fields.tag != nil {
-            guard scope != .cloud else { throw Fault.invalid("all", "A schedule for all projects takes no names and no tag.") }
+            guard scope != .cloud else {
+                throw Fault.invalid("all", "A schedule for all projects takes no names and no tag.")
+            }
             new.scope = nil
         }
         fields.$name.apply(to: &new.name)

@@ -193,7 +193,7 @@ private struct ScheduleWork {
         try run.update(in: change.rows)
         let payload = ScheduleRunEvent(
             scheduleID: schedule.id, displayName: schedule.name, tenantID: try run.projectID(in: schedule, change.rows),
-            subjectID: run.plainSubjectID,             subjectName: run.subjectName, message: run.problem)
+            subjectID: run.plainSubjectID, subjectName: run.subjectName, message: run.problem)
         let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload.stored, isError: problem != nil)
         try Outbox.add(event, from: change.publisher, change.world, in: change.rows)
     }
@@ -239,7 +239,8 @@ private struct ScheduleWork {
         try write { try run.update(in: $0.rows) }
         guard [.available, .failed].contains(product.condition) else { return }
         // A refusal means that it is in use or locked.
-        do { try schedule.products(of: run, in: context).delete(id) } catch let fault as Fault where fault.status < 500 {}
+        do { try schedule.products(of: run, in: context).delete(id) } catch let fault as Fault where fault.status < 500
+        {}
     }
 
     /// Saves a run, to be looked at after a pause that grows with its age.

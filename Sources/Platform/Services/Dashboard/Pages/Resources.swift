@@ -130,7 +130,9 @@ struct Resources {
                 totals[key(of: row)] = earlier.with(members)
             }
         }
-        if let plus = panel.plus, plus.condition?.holds(in: scope) ?? true { add(try page.api.perform(plus, in: scope)) }
+        if let plus = panel.plus, plus.condition?.holds(in: scope) ?? true {
+            add(try page.api.perform(plus, in: scope))
+        }
         for _ in 0..<Self.maxSummedPages {
             let response = try page.api.perform(whole, in: scope, query: query)
             add(response.at(call.key[...]))

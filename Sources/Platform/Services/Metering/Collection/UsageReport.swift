@@ -178,7 +178,10 @@ struct UsageReport: Sendable {
             guard let total, total > 0 else { continue }
             let (unit, size) = Self.unit(of: key[1])
             let name = try lines.last?.projectID == key[0] ? lines.last?.projectName : name(ofProject: key[0])
-            lines.append(Line(projectID: key[0], projectName: name, item: key[1], variant: key[2], amount: total / size, unit: unit))
+            lines.append(
+                Line(
+                    projectID: key[0], projectName: name, item: key[1], variant: key[2], amount: total / size,
+                    unit: unit))
         }
         return lines
     }
