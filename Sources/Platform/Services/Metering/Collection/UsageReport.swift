@@ -86,7 +86,7 @@ struct UsageReport: Sendable {
     var routes: [Route] {
         [
             Route(.get, "/v1/usage", .reader("metric:get_usage"), run: report),
-            Route(.get, "/v1/usage/projects", .admin("metric:get_usage:all_projects"), run: totals),
+            Route(.get, "/v1/usage/projects", .reader("metric:get_usage"), run: totals),
         ]
     }
 
@@ -122,6 +122,7 @@ struct UsageReport: Sendable {
     }
 
     private func totals(_ call: Call, _ query: UsageTotalsQuery) throws -> UsageTotalsView {
+        guard call.rights.readsAll else { throw Fault.forbidden("metric:get_usage:all_projects") }
         let (start, stop) = try period(from: query.start, to: query.stop)
         var view = UsageTotalsView()
         for line in try lines(of: nil, from: start, to: stop) {
