@@ -51,6 +51,11 @@ package struct Page {
         /// The rows that meet one condition.
         package init(_ condition: String, _ values: [SQLValue] = []) { add(condition, values) }
 
+        /// The rows whose column has this value; all of them for `nil`.
+        package init(_ column: String, is value: String?) {
+            if let value { add("\(column) = ?", [.text(value)]) }
+        }
+
         /// One more, with the values for its question marks.
         package mutating func add(_ condition: String, _ values: [SQLValue] = []) {
             conditions.append("(\(condition))")

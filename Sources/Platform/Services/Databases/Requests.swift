@@ -72,14 +72,6 @@ extension Call {
     }
 }
 
-extension Page.Filter {
-    /// The rows whose column has this value; all of them for `nil`.
-    init(_ column: String, is value: String?) {
-        self.init()
-        if let value { add("\(column) = ?", [.text(value)]) }
-    }
-}
-
 extension Dialect {
     static let trove = Dialect {
         $0.toleratesSpelling = true

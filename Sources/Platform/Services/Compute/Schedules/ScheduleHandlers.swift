@@ -48,7 +48,7 @@ struct ScheduleHandlers: Sendable {
             throw Fault.forbidden("os_compute_api:os-schedules:other_project")
         }
         return try context.read { rows in
-            let filter = Page.Filter(project: project)
+            let filter = Page.Filter("project_id", is: project)
             let schedules = try Schedule.all(where: "\(filter.sql) ORDER BY name, id", filter.values, in: rows)
             return try schedules.filter { call.isAdmin || $0.scope != .cloud }.map {
                 try ScheduleView($0, at: context.world.now, in: rows)

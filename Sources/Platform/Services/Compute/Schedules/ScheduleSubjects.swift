@@ -58,7 +58,7 @@ struct ScheduleSubjects {
     }
 
     private func servers() throws -> [ScheduleSubject] {
-        try context.read { try Self.servers(where: Page.Filter(project: project), in: $0) }
+        try context.read { try Self.servers(where: Page.Filter("project_id", is: project), in: $0) }
             .filter { !$0.isPartOfAnother }
     }
 
@@ -152,11 +152,4 @@ extension ScheduleRun {
 extension ServerDisk {
     /// Whether its server's snapshots and backups have it.
     var isProtected: Bool { isInGuest && ![.rescue, .backup].contains(role) }
-}
-
-extension Page.Filter {
-    /// The rows of one project, or of all.
-    init(project: String?) {
-        self.init(project == nil ? "1 = 1" : "project_id = ?", project.map { [.text($0)] } ?? [])
-    }
 }
