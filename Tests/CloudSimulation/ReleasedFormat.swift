@@ -41,6 +41,7 @@ extension SimulatedNode {
                 for row in try rows.rows("SELECT id, input FROM workflow") {
                     let input: JSONValue = try row.value("input")
                     guard !newer.contains(input.field("kind")), input["spare"]?.string == nil else { continue }
+                    if input["restoration"]?.members != nil { continue }
                     // That release could not stop a server by force.
                     if input["kind"]?.string == StopServer.kind, input["is_forced"] == true { continue }
                     let members = (unused.members ?? []).map { JSONMember($0.name, input[$0.name] ?? $0.value) }

@@ -71,6 +71,13 @@ package struct Rule: Sendable {
         throw Fault.forbidden(action)
     }
 
+    /// The same callers, but only through another service of this process. That binds administrators too.
+    package var throughService: Rule {
+        var rule = self
+        rule.accepts = { _, call in call.isByService && call.address == nil }
+        return rule
+    }
+
     /// Everybody, without a token.
     package static let open = Rule("")
     package var isOpen: Bool { action.isEmpty }

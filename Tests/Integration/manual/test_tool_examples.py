@@ -9,7 +9,7 @@ import unittest
 
 from harness import isolation
 from harness.guests import GuestAPI, GuestCloud, Shell
-from harness.ringfort import ROOT
+from harness.ringfort import ROOT, ringfort
 from harness.waiting import eventually
 from orchestration.test_stack_servers import ServerStackTestCase
 
@@ -31,11 +31,11 @@ def setUpModule():
 
 
 class Tool:
-    """Runs commands as a user of the cloud, in a copy of one of the examples."""
+    """Runs commands as a user of the cloud, or with `None` as its administrator, in a copy of an example."""
 
     def __init__(self, node, user, example):
         self.directory = shutil.copytree(EXAMPLES / example, node.scratch / example)
-        own = {"OS_USERNAME": user.name, "OS_PROJECT_NAME": user.name, "OS_PASSWORD": "secret"}
+        own = {"OS_USERNAME": user.name, "OS_PROJECT_NAME": user.name, "OS_PASSWORD": "secret"} if user else {}
         self.environment = {**os.environ, **node.variables(), **own, "HOME": str(self.directory), "LC_ALL": "C.UTF-8"}
         self.environment["CHECKPOINT_DISABLE"] = "1"
 
@@ -47,25 +47,54 @@ class Tool:
         return done.stdout
 
 
+class Tofu(Tool):
+    """OpenTofu on the manual's example."""
+
+    def __init__(self, node, user, **variables):
+        super().__init__(node, user, "terraform")
+        # The provider is installed under the name that it had before it moved.
+        (old,) = TOOLS.glob("tofu/plugins/*/*/openstack")
+        shutil.copytree(old, self.directory / "plugins/registry.opentofu.org/terraform-provider-openstack/openstack")
+        # Without this, providers before 2.0 look for load balancers in the networking API.
+        self.environment["OS_USE_OCTAVIA"] = "true"
+        self.environment |= {f"TF_VAR_{name}": value for name, value in variables.items()}
+        self.run("init", "-plugin-dir", "plugins")
+
+    def run(self, command, *options):
+        return self(TOOLS / "tofu/bin/tofu", command, "-no-color", *options)
+
+    def apply(self, *options):
+        self.run("apply", "-auto-approve", *options)
+
+    def assert_no_change(self, *options):
+        self.run("plan", "-detailed-exitcode", *options)
+
+    def output(self, name):
+        return self.run("output", "-raw", name)
+
+
 class DeclarativeTests(ServerStackTestCase):
     def members(self):
         (pool,) = self.api("GET", "/load-balancer/v2/lbaas/pools")["pools"]
         return len(pool["members"])
 
     def test_opentofu_applies_changes_and_destroys(self):
-        run = Tool(self.store, self.api, "terraform")
-        # The provider is installed under the name that it had before it moved.
-        (old,) = TOOLS.glob("tofu/plugins/*/*/openstack")
-        shutil.copytree(old, run.directory / "plugins/registry.opentofu.org/terraform-provider-openstack/openstack")
-        # Without this, providers before 2.0 look for load balancers in the networking API.
-        run.environment |= {"OS_USE_OCTAVIA": "true", "TF_VAR_image": "guest", "TF_VAR_flavor": "m1.tiny"}
-        tofu = TOOLS / "tofu/bin/tofu"
-        run(tofu, "init", "-no-color", "-plugin-dir", "plugins")
+        tofu = Tofu(self.store, self.api, image="guest", flavor="m1.tiny")
         for count in (2, 1):
-            run(tofu, "apply", "-no-color", "-auto-approve", f"-var=servers={count}")
-            run(tofu, "plan", "-no-color", "-detailed-exitcode", f"-var=servers={count}")
+            tofu.apply(f"-var=servers={count}")
+            tofu.assert_no_change(f"-var=servers={count}")
             self.assertEqual((self.members(), len(self.api("GET", "servers")["servers"])), (count, count))
-        run(tofu, "destroy", "-no-color", "-auto-approve")
+        (server,) = (one["id"] for one in self.api("GET", "servers")["servers"])
+        operator = ("--project", self.api.name, "--data", self.store.data)
+        ringfort("server", "backup", "create", server, *operator)
+        for restore in (
+            ("trash", "restore", "web-0"),
+            ("server", "backup", "restore", server, "--new-server", "web-0"),
+        ):
+            self.api.remove(server)
+            ringfort(*restore, *operator)
+            tofu.assert_no_change("-var=servers=1")
+        tofu.run("destroy", "-auto-approve")
         self.assert_nothing_left()
 
     def test_ansible_changes_nothing_the_second_time(self):

@@ -3,6 +3,7 @@
 
 import uuid
 
+from harness.barriers import run_workers
 from harness.dashboard_client import Visitor
 from harness.ringfort import ringfort, ringfort_json
 from harness.waiting import eventually
@@ -103,6 +104,157 @@ class SurvivingVolumeTests(RestoreTestCase):
             self.assertIn(says, str(page.body))
         servers = [self.user.settle(one["id"]) for one in self.user("GET", "servers")["servers"]]
         self.assertCountEqual([attached(server) == [self.volume] for server in servers], [True, False])
+
+
+class SameMachineTests(RestoreTestCase):
+    """A web server with all that OpenTofu could have given it."""
+
+    def setUp(self):
+        super().setUp()
+        user = self.user
+        public = self.admin.neutron("network", name=self.name, **{"router:external": True})["id"]
+        self.admin.neutron("subnet", network_id=public, cidr="203.0.113.0/24", ip_version=4)
+        self.network = user.network()
+        (subnet,) = user("GET", f"/networking/v2.0/networks/{self.network}")["network"]["subnets"]
+        router = user.neutron("router", external_gateway_info={"network_id": public})["id"]
+        user("PUT", f"/networking/v2.0/routers/{router}/add_router_interface", {"subnet_id": subnet})
+        user.neutron("security_group", name="web")
+        group = user("POST", "os-server-groups", {"server_group": {"name": "web", "policy": "soft-anti-affinity"}})
+        self.volume = user.new_volume()
+        self.server = user.boot(
+            self.image,
+            name=self.name,
+            networks=[{"uuid": self.network, "fixed_ip": "10.1.0.20"}],
+            security_groups=[{"name": "web"}],
+            hints={"group": group["server_group"]["id"]},
+            block_device_mapping_v2=[mapping("volume", self.volume)],
+            user_data="IyEvYmluL3No",
+        )
+        (self.port,) = (port["id"] for port in user.ports(f"device_id={self.server}"))
+        settings = {"name": "front", "allowed_address_pairs": [{"ip_address": "10.1.0.99"}]}
+        user("PUT", f"/networking/v2.0/ports/{self.port}", {"port": settings})
+        self.floating = user.neutron("floatingip", floating_network_id=public, port_id=self.port)
+        balancer = self.octavia("loadbalancers", vip_subnet_id=subnet)
+        pool = self.octavia("pools", loadbalancer_id=balancer, protocol="TCP", lb_algorithm="ROUND_ROBIN")
+        self.members = f"pools/{pool}/members"
+        self.member = self.octavia(self.members, address="10.1.0.20", protocol_port=80, weight=7)
+
+    def octavia(self, path, **fields):
+        kind = path.split("/")[-1][:-1]
+        return self.user("POST", f"/load-balancer/v2/lbaas/{path}", {kind: fields})[kind]["id"]
+
+    def state(self):
+        """What a client that manages these resources reads."""
+        user = self.user
+        documents = [
+            user.server(self.server),
+            *user.ports(f"device_id={self.server}"),
+            *user("GET", "/networking/v2.0/floatingips")["floatingips"],
+            *user("GET", f"/load-balancer/v2/lbaas/{self.members}")["members"],
+            *user("GET", f"servers/{self.server}/os-volume_attachments")["volumeAttachments"],
+        ]
+        changing = {"created", "updated", "created_at", "updated_at", "revision_number", "OS-SRV-USG:launched_at"}
+        changing |= {"provisioning_status", "operating_status"}
+        return [{key: value for key, value in one.items() if key not in changing} for one in documents]
+
+    def from_trash(self):
+        item = self.user("GET", "/volume/v3/trash?kind=server")["items"][0]["id"]
+        restore = self.user("POST", f"/volume/v3/trash/{item}/restore", {"restore": {}})["restore"]
+        self.user.settle(restore["resource_id"])
+        return restore
+
+    def test_it_comes_back_from_the_trash_and_from_a_backup(self):
+        backup = self.document("server", "backup", "create", self.server)["id"]
+        user, before = self.user, self.state()
+        self.maxDiff = None
+        user.remove(self.server)
+        self.assertEqual(self.from_trash()["notes"], [])
+        self.assertEqual(self.state(), before)
+        self.assertEqual(self.admin.server(self.server)["OS-EXT-SRV-ATTR:user_data"], "IyEvYmluL3No")
+
+        def is_metered():
+            return user("GET", f"/metric/v1/resource/instance/{self.server}")["ended_at"] is None
+
+        run_workers(self.store, "compute-events")
+        eventually(is_metered, "its measures go on")
+
+        # What was tidied away after the deletion comes back too, and the operator's restore changes no owner.
+        user.remove(self.server)
+        user("DELETE", f"/networking/v2.0/floatingips/{self.floating['id']}")
+        user("DELETE", f"/load-balancer/v2/lbaas/{self.members}/{self.member}")
+        said = self.command("server", "backup", "restore", self.name, "--new-server", self.name).stdout
+        self.assertIn(f"The trash has a newer state of the server {self.name}", said)
+        self.assertIn(f"with the floating IP {self.floating['floating_ip_address']}", said)
+        self.assertEqual(self.state(), before)
+
+        # The id is taken now, so the item of the trash becomes a copy and disturbs nothing.
+        copy = self.from_trash()
+        self.assertNotEqual(copy["resource_id"], self.server)
+        self.assertIn(f"{self.volume}, which was /dev/vdb, is in-use", " ".join(copy["notes"]))
+        self.assertEqual(self.state(), before)
+
+        visitor = self.visitor(user.name, "secret")
+        for server in (self.server, self.restore(backup)[0]["id"]):
+            self.assertIn(backup, str(visitor.get("servers", id=server, tab="backups").body))
+
+    def test_what_has_been_given_away_is_named_and_not_taken(self):
+        user, address = self.user, self.floating["floating_ip_address"]
+        mac = user.ports(f"id={self.port}")[0]["mac_address"]
+        user.remove(self.server)
+        other = user.neutron("port", network_id=self.network, mac_address=mac, fixed_ips=[{"ip_address": "10.1.0.20"}])
+        floating = f"/networking/v2.0/floatingips/{self.floating['id']}"
+        user("PUT", floating, {"floatingip": {"port_id": other["id"]}})
+
+        (item,) = user("GET", "/volume/v3/trash?kind=server")["items"]
+        restore, quotas = f"/volume/v3/trash/{item['id']}/restore", f"/networking/v2.0/quotas/{user.project}"
+        self.admin("PUT", quotas, {"quota": {"port": 0, "force": True}})
+        self.refused(409, "POST", restore, {"restore": {}}, says="Quota exceeded")
+        self.admin("DELETE", quotas)
+        self.admin("PUT", f"os-quota-sets/{user.project}", {"quota_set": {"instances": 0}})
+        self.refused(403, "POST", restore, {"restore": {}}, says="Quota exceeded")
+        self.admin("DELETE", f"os-quota-sets/{user.project}")
+        self.refused(403, "POST", f"os-trash/{item['id']}/restore", {"restore": {}})
+        self.refused(403, "GET", f"/networking/v2.0/saved-ports/{other['id']}", user=self.admin)
+
+        notes = " ".join(self.from_trash()["notes"])
+        for lost in (f"MAC address {mac}", "address 10.1.0.20 is", f"floating IP {address}", "member 10.1.0.20:80"):
+            self.assertIn(lost, notes)
+        self.assertEqual(user("GET", floating)["floatingip"]["port_id"], other["id"])
+        (port,) = user.ports(f"device_id={self.server}")
+        members = user("GET", f"/load-balancer/v2/lbaas/{self.members}")["members"]
+        self.assertEqual(
+            [(one["address"], one["weight"]) for one in members if one["id"] != self.member],
+            [(port["fixed_ips"][0]["ip_address"], 7)],
+        )
+
+    def test_a_member_gets_a_shared_networks_address_their_own_port_and_a_forwarding_back(self):
+        user = self.user
+        shared = self.admin.neutron("network", name="lan", shared=True)["id"]
+        self.addCleanup(self.admin, "DELETE", f"/networking/v2.0/networks/{shared}")
+        self.admin.neutron("subnet", network_id=shared, cidr="10.8.0.0/24", ip_version=4)
+        automatic = {"ip_version": 6, "ipv6_address_mode": "slaac", "ipv6_ra_mode": "slaac"}
+        self.admin.neutron("subnet", network_id=shared, cidr="fd00:8::/64", **automatic)
+        earlier = user.neutron("port", network_id=shared)["id"]
+        own = user.neutron("port", network_id=user.network("back", "10.2.0.0/24"))["id"]
+        for attachment in ({"net_id": shared}, {"port_id": own}):
+            user("POST", f"servers/{self.server}/os-interface", {"interfaceAttachment": attachment})
+            user.settle(self.server)
+        floating = f"/networking/v2.0/floatingips/{self.floating['id']}"
+        user("PUT", floating, {"floatingip": {"port_id": None}})
+        rule = {"external_port": 2222, "internal_port": 22, "internal_ip_address": "10.1.0.20", "protocol": "tcp"}
+        user("POST", f"{floating}/port_forwardings", {"port_forwarding": {**rule, "internal_port_id": self.port}})
+
+        def connections():
+            rules = user("GET", f"{floating}/port_forwardings")["port_forwardings"]
+            return user.server(self.server)["addresses"], [(one["id"], one["external_port"]) for one in rules]
+
+        before = connections()
+        user.remove(self.server)
+        # Unless it asks for its own, the new port gets this lower address.
+        user("DELETE", f"/networking/v2.0/ports/{earlier}")
+        self.assertEqual((self.from_trash()["notes"], connections()), ([], before))
+        user.remove(self.server)
+        self.assertEqual([port["device_id"] for port in user.ports(f"id={own}")], [""])
 
 
 class OwnerTests(RestoreTestCase):

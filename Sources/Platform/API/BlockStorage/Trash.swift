@@ -161,6 +161,9 @@ extension VolumeClient {
         }
     }
 
+    /// The newest 1,000 of the caller's project.
+    package func trashItems() throws -> [TrashItemView] { try send("GET", ["trash"]).view() }
+
     /// Throws why the volumes cannot come back now. Returns the id that each will have, with its old one as the source.
     package func checkRestore(of id: TrashItemID) throws -> [DiskPair] {
         try send("POST", ["trash", id.text, "check"]).view(TrashWithdrawal.self).volumes

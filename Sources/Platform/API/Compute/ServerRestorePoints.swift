@@ -66,10 +66,14 @@ package struct ServerRestoreView: Document {
     }
 
     package var projectID = ""
+    /// Whether it has the old server's id. Otherwise it is a copy.
+    package var isSameMachine = false
     package var survivingVolumes: [Volume] = []
     /// The names of the groups that the server had and does not get.
     package var missingSecurityGroups: [String] = []
-    /// The same in sentences. Empty if there is nothing to say.
+    /// A sentence for each way in which it differs.
+    package var notes: [String] = []
+    /// The notes as one text.
     package var message = ""
 
     package init() {}
@@ -89,6 +93,8 @@ package struct ServerPointQuery: Query {
 
     package var serverID: [ServerID] = []
     package var serverName: [String] = []
+    /// Those of the server that this one is a restored copy of.
+    package var restoredAs: ServerID?
     package var name: [String] = []
     package var status: [String] = []
     package var marker: String?

@@ -27,6 +27,7 @@ struct Routes {
             ScheduleHandlers(context: context).routes, TaskHandlers(context: context).routes,
             AttachedBackupHandlers(context: context).routes, EncryptionHandlers(context: context).routes,
             HardwareHandlers(context: context).routes, LastBackups(context: context).routes,
+            TrashHandlers(context: context).routes,
             HypervisorHandlers(context: context).routes, ImageProxies(context: context).routes,
             [Route("/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]

@@ -10,7 +10,7 @@ struct Routes: Sendable {
         let groups: [[Route]] = [
             core, routing, security, qos, [agents.list, agents.show, agents.update, agents.delete],
             Discovery.routes, PortBindings.routes(context), Reports(context: context).routes,
-            IPAvailability(context: context).routes,
+            IPAvailability(context: context).routes, SavedPortHandlers(context: context).routes,
             NetworkQuotas(context: context, defaults: NetworkQuotas.networking).routes("/quotas", updateStatus: 200),
         ]
         return [versions(["v2.0"], at: "v2.0/")] + groups.joined().map { $0.prefixed("/v2.0", $0.handler) }

@@ -147,7 +147,8 @@ package struct RestorePointClient {
             "id": server.id.stored, "name": server.name.stored, "address": address.stored,
             "project_id": server.projectID.stored, "restore": created.restore.stored,
         ]
-        let first = "Created server \(name) (\(server.id))\(try session.mention(server.projectID))\(place)."
+        let verb = server.id == point.serverID ? "Restored" : "Created"
+        let first = "\(verb) server \(name) (\(server.id))\(try session.mention(server.projectID))\(place)."
         return CommandResult(document, lines: [first, created.restore?.message ?? ""].filter { !$0.isEmpty })
     }
 

@@ -69,16 +69,18 @@ package struct ServerAddressing {
         return address
     }
 
-    /// Gives a new server a floating IP if its original had one, and says what else reaching it takes.
+    /// Gives a new server a floating IP if its original had one that has not come back, and says what else reaching it takes.
     ///
     /// The server exists by now, so a failure is only a warning.
     func follow(_ original: ServerID) -> String? {
         let isLaunched = server.metadata[LaunchServer.imageKey] != nil
         var address: String?
         do {
-            let old = try session.ifFound { try session.server(id: original) }
+            let old = try original == server.id ? nil : session.ifFound { try session.server(id: original) }
             let recorded = server.metadata[Self.addressKey].map { $0 != Self.noAddress } ?? isLaunched
-            if old.map({ !$0.addresses(.floating).isEmpty }) ?? recorded {
+            if let own = try floatingIPs().first {
+                address = own.address.description
+            } else if old.map({ !$0.addresses(.floating).isEmpty }) ?? recorded {
                 address = try ensureFloatingIP()
             } else if !server.addresses(.fixed).isEmpty {
                 log.step("It has no floating IP. To give it one: ringfort server address attach \(server.id)")

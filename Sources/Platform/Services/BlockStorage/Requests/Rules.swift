@@ -13,13 +13,6 @@ extension Rule {
 
     /// Administrators of the cloud.
     static func admin(_ action: String) -> Rule { Rule(action) }
-
-    /// The same callers, but only through another service of this process. That binds administrators too.
-    var throughService: Rule {
-        var rule = self
-        rule.accepts = { _, call in call.isByService && call.address == nil }
-        return rule
-    }
 }
 
 extension Call {

@@ -12,17 +12,28 @@ struct CreateServer: ServerOperation {
     let host: String?
     /// All of its volumes.
     let staged: [VolumeID]
+    var restoration: ServerRestoration?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
+        let staysOff = restoration?.staysOff == true
         let launch = common.finish { server, change in
-            server.settle(as: .active)
+            server.settle(as: staysOff ? .stopped : .active)
             server.launchedAt = change.now
         }
-        return [
+        var steps = [
             schedule(common).then(showing(.networking)), createPorts(common).then(showing(.blockDeviceMapping)),
-            common.checkBindings(), common.createDisks(staged).then(showing(.spawning)), common.swapDisks(staged),
-            common.boot, common.completeAttachments(staged), common.awaitPorts(), launch,
+            common.checkBindings(),
         ]
+        if let trash = restoration?.trash { steps.append(trash.takeOut(common)) }
+        steps += [common.createDisks(staged).then(showing(.spawning)), common.swapDisks(staged)]
+        if !staysOff { steps.append(common.boot) }
+        steps += [common.completeAttachments(staged), common.awaitPorts()]
+        if let trash = restoration?.trash { steps += trash.adopt(common) }
+        return steps + [launch]
+    }
+
+    func cleanUp(_ server: Server, _ common: ServerSteps) throws -> ServerStep.Commit? {
+        try restoration?.trash?.cleanUp(server, common)
     }
 
     func fail(_ problem: String, _ server: inout Server, _ change: Change) {
@@ -54,6 +65,7 @@ struct CreateServer: ServerOperation {
 
     private func createPorts(_ common: ServerSteps) -> ServerStep {
         ServerStep("create ports") { server in
+            try restoration?.prepare(server, common)
             let interfaces = try common.resources.createPorts(of: server)
             return { server, _ in server.interfaces = interfaces }
         } undo: { server in

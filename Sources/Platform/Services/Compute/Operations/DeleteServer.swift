@@ -61,8 +61,7 @@ struct DeleteServer: ServerOperation {
         item.name = server.name
         item.projectID = server.projectID
         item.userID = header.userID
-        item.details =
-            ServerDescription(server, ports: try common.context.describePorts(of: server, header.requestID)).stored
+        item.details = try common.context.describeForTrash(server, header.requestID).stored
         item.volumeIDs = server.protectedDisks.map(\.volumeID).filter(deleted.contains)
         try common.volumes().putInTrash(item)
     }

@@ -78,9 +78,7 @@ struct LostServers {
         guard let backup = recovery.serverBackups[last.id.text] else {
             throw Fault.conflict("it has no backup at the target; its ports keep their addresses")
         }
-        let past = try ValueDecoder.decode(
-            ServerDescription.self, from: recovery.applyingRenames(to: backup.server), named: "its backup",
-            source: .lenientRequest)
+        let past = try ServerDescription(stored: recovery.applyingRenames(to: backup.server))
         var server = last
         server.disks = try disks(of: last, in: past, backup, holders: holders)
         // An interrupted command has added the row, which then prevails.
@@ -161,12 +159,7 @@ struct LostServers {
                     continue
                 }
             }
-            var disk =
-                same
-                ?? ServerDisk(
-                    volumeID: saved.volumeID, role: saved.role, source: saved.isLocal ? .blank : .existing, size: size,
-                    isLocal: saved.isLocal, deletesWithServer: saved.deletesWithServer, device: saved.device,
-                    bus: saved.bus, bootIndex: saved.bootIndex, tag: saved.tag)
+            var disk = same ?? saved.attached(from: saved.isLocal ? .blank : .existing, size: size)
             disk.state = .attached
             disk.isTentative = false
             disk.attachmentID = AttachmentID(recovery.world.newID())

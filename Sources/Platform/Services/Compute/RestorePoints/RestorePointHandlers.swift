@@ -58,10 +58,24 @@ struct RestorePointHandlers: Sendable {
         query.status = given.status
         // An administrator sees any server, and so its snapshots.
         query.list.allTenants = given.allTenants ?? !given.serverID.isEmpty
+        if let restored = given.restoredAs {
+            guard let original = try original(of: restored, call) else { return Paged([], next: nil, call) }
+            query.serverID = [original]
+            query.list.allTenants = true
+        }
         query.list.page.marker = given.marker
         query.list.page.limit = limit
         let views = try volumes(call).restorePoints(query).map { try ServerPointView($0) }
         return Paged(views, next: views.count == limit ? views.last?.id.text : nil, call)
+    }
+
+    /// The other server whose snapshot or backup a server's disks were copied from.
+    private func original(of id: ServerID, _ call: Call) throws -> ServerID? {
+        let server = try context.server(call.with(parameters: ["id": id.text]))
+        guard let source = server.protectedDisks.lazy.compactMap(\.restorePointSource).first,
+            let point = try volumes(call).find(RestorePointView.self, source.pointID), point.kind == kind
+        else { return nil }
+        return point.serverID == id ? nil : point.serverID
     }
 
     private func create(_ call: Call, _ request: CreateServerPointRequest) throws -> StartedServerPointView {
@@ -120,7 +134,7 @@ struct RestorePointHandlers: Sendable {
         let point = try find(call)
         try point.requireReadable()
         let body = try body.decode()
-        return try ServerOrigin(point, body, context, restoring(point, to: body.projectID, call)).createServer()
+        return try ServerOrigin(point, body, context, restoring(point, to: body.projectID, call)).creation().run()
     }
 
     /// The request in the project that gets the result: the named one, the owner, or the caller's if the owner is gone.

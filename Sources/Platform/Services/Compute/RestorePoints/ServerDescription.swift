@@ -1,11 +1,10 @@
-import Addressing
 import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
-/// What a snapshot or a backup records about its server. It has no passwords, and no user data, which a restored guest
-/// would run a second time. See Documentation/formats/volume-backup.md.
+/// What a snapshot, a backup or the trash records about its server. Only the trash gets the user data, which may hold
+/// secrets. See Documentation/formats/volume-backup.md.
 struct ServerDescription: StoredValue {
     /// How one of the disks is attached.
     struct Disk: StoredValue {
@@ -15,9 +14,47 @@ struct ServerDescription: StoredValue {
         let isLocal, deletesWithServer: Bool
         let bus, tag: String?
         let bootIndex: Int?
+
+        /// A disk that is attached in the same way.
+        func attached(from source: ServerDisk.Source, size: Int = 0) -> ServerDisk {
+            ServerDisk(
+                volumeID: volumeID, role: role, source: source, size: size, isLocal: isLocal,
+                deletesWithServer: deletesWithServer, device: device, bus: bus, bootIndex: bootIndex, tag: tag)
+        }
     }
 
-    /// What protects one of the ports.
+    /// What only the same machine gets back, and no copy.
+    struct Identity: StoredValue {
+        let userID, hostname, accessV4, accessV6: String
+        let diskConfig: ServerDiskConfig
+        let zone: String?
+        let groupID: ServerGroupID?
+
+        init(_ server: Server) {
+            userID = server.userID
+            hostname = server.hostname
+            accessV4 = server.accessV4
+            accessV6 = server.accessV6
+            diskConfig = server.diskConfig
+            zone = server.requestedZone
+            groupID = server.groupID
+        }
+
+        var hasValidHostname: Bool {
+            hostname.count <= 255
+                && hostname.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || "-.".contains($0) }
+        }
+    }
+
+    /// What only the trash keeps, because it stays in the cloud's database.
+    struct Trashed: StoredValue {
+        let flavor: Flavor
+        let disks: [ServerDisk]
+        let userData, postedPassword: String?
+        let wasOff: Bool
+    }
+
+    /// One of the ports.
     struct Port: StoredValue {
         struct Group: StoredValue, Hashable {
             /// `nil` where an older description has only the name.
@@ -30,9 +67,10 @@ struct ServerDescription: StoredValue {
         let groups: [Group]
         /// `nil` if 0.11 or earlier has made it.
         var networkName: String?
-        /// `nil` if 1.0 or earlier has made it. The addresses are without those that follow from the MAC address.
-        var macAddress: String?
-        var addresses: [String]?
+        /// These are `nil` if 1.0 or earlier has made it.
+        var saved: SavedPort?
+        var isPreexisting: Bool?
+        var tag: String?
     }
 
     let flavorName: String
@@ -52,9 +90,13 @@ struct ServerDescription: StoredValue {
     let disks: [Disk]
     /// In the order of `networks`. `nil` if 0.11 or earlier has made it, or the networking service was unavailable.
     let ports: [Port]?
+    /// `nil` if 1.0 or earlier has made it.
+    let identity: Identity?
+    var trashed: Trashed?
 
     init(_ server: Server, ports: [Port]? = nil) {
         self.ports = ports
+        identity = Identity(server)
         flavorName = server.flavor.name
         reducedSizes = server.flavor.reducedSizes
         flavorSpecs = server.flavor.specs
@@ -78,8 +120,10 @@ struct ServerDescription: StoredValue {
         }
     }
 
-    init(of point: RestorePointView) throws {
-        self = try ValueDecoder.decode(Self.self, from: point.server, named: "server", source: .lenientRequest)
+    init(of point: RestorePointView) throws { try self.init(stored: point.server) }
+
+    init(stored: JSONValue) throws {
+        self = try ValueDecoder.decode(Self.self, from: stored, named: "server", source: .lenientRequest)
     }
 
     /// The disk at a device such as `vdb` or `/dev/vdb`, or `sdb` as it is shown on other buses.
@@ -104,11 +148,10 @@ extension RestorePointView {
 
     /// A new disk with the contents of one of its own.
     func copy(of disk: ServerDescription.Disk) throws -> ServerDisk {
-        ServerDisk(
-            role: disk.role, source: .restorePoint, sourceID: "\(id)/\(disk.volumeID)",
-            size: try size(of: disk.volumeID),
-            isLocal: disk.isLocal, deletesWithServer: disk.deletesWithServer, device: disk.device, bus: disk.bus,
-            bootIndex: disk.bootIndex, tag: disk.tag)
+        var copy = disk.attached(from: .restorePoint, size: try size(of: disk.volumeID))
+        copy.volumeID = .blank
+        copy.sourceID = "\(id)/\(disk.volumeID)"
+        return copy
     }
 
     func requireReadable() throws {
@@ -120,20 +163,33 @@ extension RestorePointView {
 extension Context {
     /// The ports of a server as they are now. `nil` during an outage, which must not keep a backup from being made.
     func describePorts(of server: Server, _ requestID: String) throws -> [ServerDescription.Port]? {
-        do {
-            let client = networks(requestID)
-            return try server.portIDs.compactMap { try client.find(PortView.self, $0) }.map { port in
-                let groups = try port.securityGroups.compactMap { try client.find(SecurityGroupView.self, $0) }
-                let assigned = try port.fixedIPs.filter {
-                    try client.find(SubnetView.self, $0.subnetID)?.ipv6AddressMode ?? .stateful == .stateful
-                }
-                return ServerDescription.Port(
-                    networkID: port.networkID, isSecured: port.portSecurityEnabled,
-                    groups: groups.map { .init(id: $0.id, name: $0.name) },
-                    networkName: try client.find(NetworkView.self, port.networkID)?.name,
-                    macAddress: port.macAddress.description, addresses: assigned.map(\.ipAddress.description))
-            }
-        } catch let fault as Fault where fault.status >= 500 { return nil }
+        do { return try ports(of: server, requestID) } catch let fault as Fault where fault.status >= 500 { return nil }
+    }
+
+    /// All that it takes to bring a server back, before its deletion releases anything.
+    func describeForTrash(_ server: Server, _ requestID: String) throws -> ServerDescription {
+        var description = ServerDescription(server, ports: try ports(of: server, requestID))
+        description.trashed = .init(
+            flavor: server.flavor, disks: server.protectedDisks.filter { $0.state == .attached },
+            userData: server.userData, postedPassword: server.postedPassword,
+            wasOff: [.stopped, .shelved].contains(server.vmState))
+        return description
+    }
+
+    private func ports(of server: Server, _ requestID: String) throws -> [ServerDescription.Port] {
+        let client = networks(requestID)
+        return try server.interfaces.compactMap { interface in
+            guard let id = interface.portID, let port = try client.find(PortView.self, id) else { return nil }
+            let groups = try port.securityGroups.compactMap { try client.find(SecurityGroupView.self, $0) }
+            var saved = try client.saved(id)
+            // A port gets its server's host name by itself, and that may change.
+            if port.dnsName == server.hostname { saved?.dnsName = "" }
+            return ServerDescription.Port(
+                networkID: port.networkID, isSecured: port.portSecurityEnabled,
+                groups: groups.map { .init(id: $0.id, name: $0.name) },
+                networkName: try client.find(NetworkView.self, port.networkID)?.name, saved: saved,
+                isPreexisting: interface.isPreexisting, tag: interface.tag)
+        }
     }
 }
 

@@ -2,39 +2,91 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
-/// A snapshot or a backup as the source of a new server, which may be in another cloud than the old one.
+/// A snapshot, a backup or an item of the trash as the source of a server, which may be in another cloud than the old one.
+///
+/// If the old server is gone and the project is the same, the new one is the same machine: it has the old one's id and
+/// ports. Otherwise it is a copy. See Documentation/decisions/0127-a-restore-gives-back-the-same-machine.md.
 struct ServerOrigin {
-    private let point: RestorePointView
-    private let past: ServerDescription
+    /// What all sources have.
+    struct Source {
+        /// As in "a server from a backup".
+        let kind: String
+        let serverID: ServerID
+        let serverName, projectID: String
+        let past: ServerDescription
+    }
+
+    /// The disks that a source gives the server.
+    struct Disks {
+        var all: [ServerDisk] = []
+        var survivors: [ServerRestoreView.Volume] = []
+        var notes: [String] = []
+        var fromTrash: ServerRestoration.TrashedDisks?
+    }
+
+    /// For how long a restore waits for the deletion of the old server to end.
+    private static let deletionTimeout = Duration.seconds(20)
+
+    private let source: Source
     private let body: RestoreServerBody
     private let context: Context
     private let call: Call
-    private let survivors: SurvivingVolumes
-    /// Whether the server returns to the cloud and project that it was in, where ids still mean what they did.
-    private let isHome: Bool
-    private let isOriginalGone: Bool
+    private let disks: Disks
+    private let network: RestoredNetwork
+    /// `nil` for a copy, and where neither the description nor the old server's row has it.
+    private let identity: ServerDescription.Identity?
+    private let isSameMachine: Bool
+    private var past: ServerDescription { source.past }
 
-    /// - Parameter call: acts in the new server's project.
-    init(_ point: RestorePointView, _ body: RestoreServerBody, _ context: Context, _ call: Call) throws {
-        self.point = point
-        let past = try ServerDescription(of: point)
-        self.past = past
+    /// - Parameters:
+    ///   - call: acts in the new server's project.
+    ///   - disks: gets the old server, if that still exists.
+    init(
+        _ source: Source, _ body: RestoreServerBody, _ context: Context, _ call: Call,
+        disks: (_ original: Server?) throws -> Disks
+    ) throws {
+        self.source = source
         self.body = body
         self.context = context
         self.call = call
-        let old = try context.read { try Server.find(point.serverID, in: $0) }
-        let original = old?.deletedAt == nil && old?.taskState != .deleting ? old : nil
-        isOriginalGone = original == nil
-        survivors = try SurvivingVolumes(
-            of: point, past, copying: body.copyVolumes ?? [], beside: original, context, call)
+        let old = try Self.settledRow(of: source.serverID, context)
+        let original = old?.holdsItsID == true ? old : nil
+        let isOwner = try (old?.projectID ?? source.projectID) == call.projectID
+        let isSameMachine = isOwner && original == nil
+        self.isSameMachine = isSameMachine
         // The row of a deleted server is not kept forever.
         let networks = context.networks(call.id)
-        let isSameCloud = try old != nil || past.networks.contains { try networks.find(NetworkView.self, $0) != nil }
-        isHome = try isSameCloud && (old?.projectID ?? point.projectID) == call.projectID
+        let isSameCloud =
+            try old != nil || source.past.networks.contains { try networks.find(NetworkView.self, $0) != nil }
+        identity = isSameMachine ? source.past.identity ?? old.map(ServerDescription.Identity.init) : nil
+        userID = (isSameCloud ? identity?.userID : nil) ?? call.userID
+        network = RestoredNetwork(
+            source: source, context: context, call: call, isHome: isSameCloud && isOwner, isSameMachine: isSameMachine)
+        self.disks = try disks(original)
+    }
+
+    /// Whose quota the server counts against.
+    let userID: String
+    /// The id that the server keeps.
+    var serverID: ServerID? { isSameMachine ? source.serverID : nil }
+    /// A server from the trash has its sizes, whatever has become of the flavor.
+    var keptFlavor: Flavor? { past.trashed?.flavor }
+
+    /// A server that is being deleted is about to free its id and addresses.
+    private static func settledRow(of id: ServerID, _ context: Context) throws -> Server? {
+        var row: Server?
+        func isSettled() throws -> Bool {
+            row = try context.read { try Server.find(id, in: $0) }
+            return row?.taskState != .deleting
+        }
+        guard try isSettled() || context.world.block(on: .operation, upTo: deletionTimeout, until: isSettled) else {
+            throw Fault.conflict("Instance \(id) is still being deleted. Try again later.").with(ServerFault.busy)
+        }
+        return row
     }
 
     /// The request is that of `POST /servers` without disks. What it leaves out is as the old server had it.
-    func createServer() throws -> ServerCreation.Response {
+    func creation() throws -> ServerCreation {
         let given = body.server
         let refused = [
             ("imageRef", given.$imageRef.isGiven), ("block_device_mapping", given.$blockDeviceMapping.isGiven),
@@ -43,25 +95,26 @@ struct ServerOrigin {
             ("disk_bus", given.hardware?.diskBus != nil), ("root_disk_size", given.hardware?.rootDiskSize != nil),
         ]
         for (name, isGiven) in refused where isGiven {
-            throw Fault.invalid(name, "It cannot be given for a server from a \(point.kind).")
+            throw Fault.invalid(name, "It cannot be given for a server from a \(source.kind).")
         }
         // An imported backup can say anything, so its values have the request's limits too.
         var full = body
         if !given.$name.isGiven {
-            full.server.name = try FieldOption.printableName.check(point.serverName, named: "name")
+            full.server.name = try FieldOption.printableName.check(source.serverName, named: "name")
         }
         if !given.guest.$metadata.isGiven {
             full.server.guest.metadata = try FieldOption.serverMetadata.check(past.metadata, named: "metadata")
         }
         if !given.$configDrive.isGiven { full.server.configDrive = past.hasConfigDrive }
-        if !given.$flavorRef.isGiven { full.server.flavorRef = try flavor().id.text }
+        if !given.$flavorRef.isGiven { full.server.flavorRef = try (keptFlavor ?? flavor()).id.text }
         if !given.$networks.isGiven {
             full.server.networks = try FieldOption.maxCount(ServerLimits.maxInterfaces).check(
-                networks(), named: "networks")
+                network.choice(), named: "networks")
         }
-        return try ServerCreation(context: context, call: call, body: full.completed, origin: self).run()
+        return ServerCreation(context: context, call: call, body: full.completed, origin: self)
     }
 
+    /// Gives the server its image, disks and settings.
     func apply(to server: inout Server) throws {
         let given = body.server
         server.imageID = past.imageID
@@ -71,29 +124,74 @@ struct ServerOrigin {
             if let value = past.flavorSpecs?["hw:\(name)"] { server.image.properties["hw_\(name)"] = value }
         }
         server.image.use(diskBus: past.image.diskBus, cdromBus: past.image.cdromBus)
-        server.disks = try past.disks.map(survivors.disk)
+        server.disks = disks.all
         let rootSize = server.flavor.disk
-        server.disks.update(where: { $0.isLocal && $0.role == .root }) { $0.size = max($0.size, rootSize) }
+        server.disks.update(where: { $0.isLocal && $0.role == .root && $0.source != .existing }) {
+            $0.size = max($0.size, rootSize)
+        }
         if !past.disks.contains(where: { $0.role == .firmware }) {
             server.disks += GuestProperties(image: server.image.properties, flavor: server.flavor).firmwareDisks
         }
         if !given.$tags.isGiven { server.tags = past.tags }
         if !given.settings.$description.isGiven { server.description = past.description }
+        // Under a new id, the guest would run it a second time.
+        if isSameMachine, let trashed = past.trashed {
+            server.userData = trashed.userData
+            server.postedPassword = trashed.postedPassword
+        }
         guard !given.$keyName.isGiven else { return }
         server.keyName = past.keyName
         server.keyType = past.keyType
         server.publicKey = past.publicKey
     }
 
-    /// What the response says about the restore.
-    func report(missingGroups: [String]) throws -> ServerRestoreView {
+    /// Once the server has its interfaces: gives it the rest. Returns the operation's part, and what the user is told.
+    func complete(_ server: inout Server) throws -> (ServerRestoration, ServerRestoreView) {
+        let placementNotes = try reinstate(&server)
+        let connection = try network.connect(&server, body.server)
         var view = ServerRestoreView()
-        view.projectID = try call.projectID
-        view.survivingVolumes = survivors.views
-        view.missingSecurityGroups = missingGroups
-        let groups = missingGroups.map { "The security group \($0) is missing, so what it admitted is closed." }
-        view.message = (survivors.notes + groups).joined(separator: " ")
-        return view
+        view.projectID = server.projectID
+        view.isSameMachine = isSameMachine
+        view.survivingVolumes = disks.survivors
+        view.missingSecurityGroups = connection.missingGroups
+        view.notes = disks.notes + connection.notes + placementNotes
+        if !isSameMachine { view.notes.append("It is a copy, with a new id and new addresses.") }
+        if !body.server.$flavorRef.isGiven, server.flavor.name != past.flavorName {
+            view.notes.append("It has the flavor \(server.flavor.name) instead of \(past.flavorName).")
+        }
+        view.message = view.notes.joined(separator: " ")
+        let restoration = ServerRestoration(
+            reusesID: isSameMachine, staysOff: past.trashed?.wasOff == true, ports: connection.ports,
+            trash: disks.fromTrash)
+        return (restoration, view)
+    }
+
+    /// Gives the same machine its host name, zone and server group, unless the request chooses. Names those that are gone.
+    private func reinstate(_ server: inout Server) throws -> [String] {
+        guard let identity else { return [] }
+        let given = body.server.settings
+        if given.hostname == nil, server.name == source.serverName, identity.hasValidHostname {
+            server.hostname = identity.hostname
+        }
+        if given.accessV4 == nil { server.accessV4 = identity.accessV4 }
+        if given.accessV6 == nil { server.accessV6 = identity.accessV6 }
+        if given.diskConfig == nil { server.diskConfig = identity.diskConfig }
+        var notes: [String] = []
+        if server.requestedZone == nil, let zone = identity.zone {
+            if try context.read({ (try? Zones(in: $0).require(zone)) != nil }) {
+                server.requestedZone = zone
+            } else {
+                notes.append("The availability zone \(zone) is gone.")
+            }
+        }
+        if server.groupID == nil, let group = identity.groupID {
+            if try context.read({ try ServerGroup.find(group, in: $0)?.projectID }) == server.projectID {
+                server.groupID = group
+            } else {
+                notes.append("The server group \(group) is gone.")
+            }
+        }
+        return notes
     }
 
     /// The one of the same name, or else the smallest that is large enough, with the same extra specs if there is one.
@@ -113,112 +211,53 @@ struct ServerOrigin {
             (try? Flavor.findUsable(FlavorID("\(flavor.id):\(sizes)"), for: call, in: $0)) ?? flavor
         }
     }
+}
 
-    private func networks() throws -> Either<[CreateServerRequest.Network], CreateServerRequest.NetworkChoice>? {
-        for network in past.networks where isHome {
-            guard try client.find(NetworkView.self, network) == nil,
-                try context.networks(as: call.user, call.id).find(NetworkView.self, network) != nil
-            else { continue }
-            throw Fault.conflict("The project cannot use the server's old network \(network). Name one in networks.")
-        }
-        let found = try past.networks.compactMap(counterpart)
-        guard found.isEmpty || found.count < past.networks.count else {
-            return .first(found.map { CreateServerRequest.Network(uuid: $0) })
-        }
-        guard call.minor >= 37 else { return nil }
-        return .second(past.networks.isEmpty ? .unconnected : .auto)
-    }
-
-    /// An administrator's rights would leave the server on another project's networks and groups.
-    private var client: NetworkClient {
-        get throws { context.networks(as: try .member(call.userID, of: call.projectID), call.id) }
-    }
-
-    /// The same network, or else the only one of that name that the project has or may share.
-    private func counterpart(of network: NetworkID) throws -> NetworkID? {
-        let (client, project) = (try self.client, try call.projectID)
-        guard try client.find(NetworkView.self, network) == nil else { return network }
-        guard let name = past.ports?.first(where: { $0.networkID == network })?.networkName, !name.isEmpty else {
-            return nil
-        }
-        let named = try client.list(NetworkView.self) { $0.name = name }.filter { $0.projectID == project || $0.shared }
-        return named.count == 1 ? named[0].id : nil
-    }
-
-    /// Has each new port ask for the addresses of the old port on its network, if the old server is gone.
-    func recallAddresses(_ server: inout Server) {
-        guard isHome, isOriginalGone, var unused = past.ports else { return }
-        for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
-            let network = server.interfaces[index].networkID
-            guard let found = unused.firstIndex(where: { $0.networkID == network }) else { continue }
-            let old = unused.remove(at: found)
-            server.interfaces[index].formerMAC = old.macAddress
-            server.interfaces[index].formerAddresses = old.addresses
-        }
-    }
-
-    /// Gives each new port the groups of the old port on its network, unless the request names groups.
-    ///
-    /// A port on another network gets those that all old ports had. A group that the project lacks is left out, and no
-    /// default takes its place.
-    ///
-    /// - Returns: the names of the groups that it lacks.
-    func secure(_ server: inout Server) throws -> [String] {
-        guard !body.server.$securityGroups.isGiven else { return [] }
-        let ports = try pastPorts()
-        let secured = ports.filter(\.isSecured)
-        guard !ports.isEmpty else { return [] }
-        let shared = secured.first?.groups.filter { group in secured.allSatisfy { $0.groups.contains(group) } } ?? []
-        var unused = ports
-        var names: Set<String> = []
-        var missing: Set<String> = []
-        for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
-            let network = server.interfaces[index].networkID
-            let position = try unused.firstIndex {
-                try isHome && $0.networkID == network || counterpart(of: $0.networkID) == network
+extension ServerOrigin {
+    init(_ point: RestorePointView, _ body: RestoreServerBody, _ context: Context, _ call: Call) throws {
+        var past = try ServerDescription(of: point)
+        // An imported backup could claim it, and so choose its own flavor.
+        past.trashed = nil
+        let source = Source(
+            kind: point.kind.rawValue, serverID: point.serverID, serverName: point.serverName,
+            projectID: point.projectID, past: past)
+        try self.init(source, body, context, call) { original in
+            let survivors = try SurvivingVolumes(
+                of: point, source.past, copying: body.copyVolumes ?? [], beside: original, context, call)
+            let ids = source.past.disks.map(\.volumeID.text) + (original == nil ? [point.serverID.text] : [])
+            let newer = try context.volumes(as: call.user, call.id).trashItems().filter {
+                $0.status == .restorable && ids.contains($0.resourceID)
+                    && $0.deletedAt.microseconds + Moment.second > point.createdAt
             }
-            let old = position.map { unused.remove(at: $0) }
-            if old?.isSecured == false { server.interfaces[index].hasPortSecurity = false }
-            var groups: [SecurityGroupView] = []
-            for group in old?.groups ?? shared {
-                if let found = try counterpart(of: group) { groups.append(found) } else { missing.insert(group.name) }
+            let hints = newer.map {
+                "The trash has a newer state of the \($0.kind.rawValue) \($0.name ?? $0.resourceID)."
             }
-            server.interfaces[index].securityGroupIDs = Set(groups.map(\.id)).sorted()
-            names.formUnion(groups.map(\.name))
-        }
-        server.securityGroups = names.sorted().map { GroupName(name: $0) }
-        return missing.sorted()
-    }
-
-    /// An older description has only the groups of all ports together. With several ports or no group, the old
-    /// server has to tell.
-    private func pastPorts() throws -> [ServerDescription.Port] {
-        if let ports = past.ports { return ports }
-        let groups = past.securityGroups.map { ServerDescription.Port.Group(id: nil, name: $0) }
-        guard past.networks.count > 1 || groups.isEmpty else {
-            return past.networks.map { .init(networkID: $0, isSecured: true, groups: groups) }
-        }
-        let old = try context.read { try Server.find(point.serverID, in: $0) }
-        let present = try old.flatMap { try context.describePorts(of: $0, call.id) } ?? []
-        return past.networks.map { network in
-            let port = present.first { $0.networkID == network }
-            return .init(
-                networkID: network, isSecured: port?.isSecured ?? true,
-                groups: port?.groups.filter { past.securityGroups.contains($0.name) } ?? [])
+            return Disks(
+                all: try source.past.disks.map(survivors.disk), survivors: survivors.views,
+                notes: survivors.notes + hints)
         }
     }
+}
 
-    /// The same group. At home a namesake is another group, which may admit more; elsewhere the name is all there is.
-    private func counterpart(of group: ServerDescription.Port.Group) throws -> SecurityGroupView? {
-        let (client, project) = (try self.client, try call.projectID)
-        if let id = group.id {
-            let same = try client.find(SecurityGroupView.self, id)
-            guard same == nil, !isHome else { return same }
+extension Server {
+    /// False for a deleted server, and for one whose creation or restore has failed and left nothing.
+    var holdsItsID: Bool {
+        let hasFailed = vmState == .error && launchedAt == nil && lastJobID == nil && host == nil
+        return deletedAt == nil && !(hasFailed && disks.isEmpty && interfaces.isEmpty)
+    }
+
+    /// Stores a new server, in place of a row with its id that does not hold that any more. The history stays.
+    mutating func insertOrRevive(_ change: Change) throws {
+        guard var old = try Server.find(id, in: change.rows) else { return try insert(in: change.rows) }
+        guard !old.holdsItsID, old.projectID == projectID else {
+            throw Fault.conflict("Instance \(id) has been restored meanwhile.")
         }
-        let named = try client.list(SecurityGroupView.self) {
-            $0.projectID = project
-            $0.name = group.name
-        }
-        return named.count == 1 ? named[0] : nil
+        // Hosts ignore an assignment that is older than one that they have seen.
+        updatedAt = old.updatedAt
+        try update(in: change.rows)
+        guard old.launchedAt != nil else { return }
+        // Usage reports count rows, so the earlier life needs one.
+        old.id = change.newID()
+        try old.insert(in: change.rows)
     }
 }

@@ -50,11 +50,11 @@ struct SurvivingVolumes {
         guard let survivor = survivors.first(where: { $0.isAttached && $0.volume.id == disk.volumeID }) else {
             return try point.copy(of: disk)
         }
+        var attached = disk.attached(from: .existing)
         // The restore has not made it, so deleting the new server must not delete it.
-        return ServerDisk(
-            volumeID: disk.volumeID, role: disk.role, source: .existing, isLocal: false, deletesWithServer: false,
-            device: disk.device, bus: disk.bus, bootIndex: disk.bootIndex, tag: disk.tag,
-            isReadOnly: survivor.volume.isReadOnly)
+        attached.deletesWithServer = false
+        attached.isReadOnly = survivor.volume.isReadOnly
+        return attached
     }
 
     var views: [ServerRestoreView.Volume] {

@@ -254,9 +254,6 @@ struct ServerInterface: StoredValue {
     var securityGroupIDs: [SecurityGroupID]?
     /// False for a restored port whose original had none.
     var hasPortSecurity: Bool?
-    /// For a restored port that does not exist yet: its original's, which it gets where they are free.
-    var formerMAC: String?
-    var formerAddresses: [String]?
     var macAddress = ""
     var mtu = 1500
     var isInGuest = true

@@ -11,6 +11,14 @@ struct ServerCreation {
         var reservationID = ""
     }
 
+    /// The first of the recorded servers.
+    struct Created {
+        let id: ServerID
+        let template: Server
+        let password: String
+        let report: ServerRestoreView?
+    }
+
     private static let maxCount = 1000
 
     let context: Context
@@ -22,10 +30,26 @@ struct ServerCreation {
     private var request: CreateServerRequest { body.server }
 
     func run() throws -> Response {
+        let created = try create()
+        if request.returnReservationID == true {
+            return Response(.second(ReservationView(reservationID: created.template.reservationID)))
+        }
+        var view = CreatedServerView()
+        view.id = created.id
+        view.links = call.links("servers", created.id.text)
+        view.adminPass = created.password
+        view.diskConfig = created.template.diskConfig
+        view.securityGroups = created.template.securityGroups
+        view.restore = created.report
+        return Response(.first(view), headers: [("Location", call.location("servers", created.id.text))])
+    }
+
+    func create() throws -> Created {
         var (server, password, host) = try context.read { rows in
-            let flavor = try Flavor.referenced(by: request.flavorRef, call, in: rows)
+            let flavor = try origin?.keptFlavor ?? Flavor.referenced(by: request.flavorRef, call, in: rows)
             var server = Server(
-                projectID: try call.projectID, userID: call.userID, name: request.name, flavor: flavor,
+                projectID: try call.projectID, userID: origin?.userID ?? call.userID, name: request.name,
+                flavor: flavor,
                 flavorID: flavor.id, cores: flavor.vcpus, ram: flavor.ram)
             server.hasConfigDrive = request.configDrive ?? false
             server.tags = request.tags ?? []
@@ -44,8 +68,7 @@ struct ServerCreation {
                 hardware: request.hardware ?? ServerHardwareRequest())
         }
         try NetworkPlan(context: context, call: call, project: server.projectID).plan(&server, request)
-        let missingGroups = try origin?.secure(&server) ?? []
-        origin?.recallAddresses(&server)
+        let restore = try origin?.complete(&server)
         let isSingle = request.counts.upperBound == 1
         guard isSingle || !server.disks.contains(where: { $0.source == .existing }),
             isSingle || !server.interfaces.contains(where: { $0.isPreexisting || $0.requestedAddress != nil })
@@ -56,18 +79,8 @@ struct ServerCreation {
         try PropertyRules.check(flavor: server.flavor.specs)
         try server.accept(server.image)
         server.reservationID = "r-\(context.world.newID().prefix(8))"
-        let id = try record(server, counts: request.counts, host: host)
-        if request.returnReservationID == true {
-            return Response(.second(ReservationView(reservationID: server.reservationID)))
-        }
-        var view = CreatedServerView()
-        view.id = id
-        view.links = call.links("servers", id.text)
-        view.adminPass = password
-        view.diskConfig = server.diskConfig
-        view.securityGroups = server.securityGroups
-        view.restore = try origin?.report(missingGroups: missingGroups)
-        return Response(.first(view), headers: [("Location", call.location("servers", id.text))])
+        let id = try record(server, counts: request.counts, host: host, restore?.0)
+        return Created(id: id, template: server, password: password, report: restore?.1)
     }
 
     /// Applies the zone and the scheduler hints. Returns the host, if an administrator has named one.
@@ -94,28 +107,33 @@ struct ServerCreation {
     }
 
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
-    private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> ServerID {
+    private func record(_ template: Server, counts: ClosedRange<Int>, host: String?, _ restoration: ServerRestoration?)
+        throws -> ServerID
+    {
         var firstID = ServerID.blank
         let isCounted = template.diskBeyondFlavor > 0 && (origin != nil || !call.isAdmin)
         let free = try !isCounted ? nil : context.volumes(as: .nova, call.id).freeGibibytes(of: template.projectID)
-        try context.operations.beginAll(locking: [Lock.project(template.projectID).name]) { rows in
+        let locks = [origin?.serverID.map(Lock.server), Lock.project(template.projectID)].compactMap { $0?.name }
+        try context.operations.beginAll(locking: locks) { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
             try Usage.require(
                 diskBeyondFlavors: count * template.diskBeyondFlavor, free: free, in: template.projectID, rows)
             return try (0..<count).map { index in
                 var server = template
-                (server.id, server.number) = (change.newID(), try change.nextNumber(of: Server.table))
+                server.id = origin?.serverID ?? change.newID()
+                server.number = try change.nextNumber(of: Server.table)
                 (server.launchIndex, server.createdAt) = (index, change.now + Int64(index))
                 if count > 1 { server.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(index + 1)" }
                 if server.hostname.isEmpty { server.hostname = Self.hostname(of: server) }
                 server.disks = []
                 let staged = server.stage(Array(template.disks), change)
                 try server.encryptPassword(with: change.passwords)
-                try server.insert(in: rows)
+                try server.insertOrRevive(change)
                 if index == 0 { firstID = server.id }
                 let operation = CreateServer(
-                    header: OperationHeader(for: server, call, change), host: host, staged: staged)
+                    header: OperationHeader(for: server, call, change), host: host, staged: staged,
+                    restoration: restoration)
                 return try context.enqueue(operation, on: &server, call, change)
             }
         }

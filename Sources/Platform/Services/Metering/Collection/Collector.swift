@@ -52,6 +52,8 @@ struct Collector: Sendable {
             resource.userID = event.subject.userID
             resource.attributes = Attributes(names.map { ($0, event.attribute($0)) })
             if event.isDeletion, resource.endedAt == nil { resource.endedAt = max(event.time, resource.startedAt) }
+            // A restore brings an id back. Only other systems' events can arrive out of order.
+            if !event.isExternal, !event.isDeletion, event.type.contains(".create") { resource.endedAt = nil }
         }
         if let end = resource.endedAt {
             try rows.run("UPDATE resource SET ended_at = ? WHERE parent_id = ?", [.int(end), resource.id.sql])
@@ -123,6 +125,7 @@ struct Collector: Sendable {
                     device.projectID = server.projectID
                     device.userID = server.userID
                     device.parentID = server.id
+                    device.endedAt = nil
                     device.attributes = Attributes([("instance_id", id.stored), ("name", name.stored)])
                 }
                 try add(measures.map { ($0.0, $0.1, Double(max(0, $0.2))) }, to: device, at: now, in: rows)

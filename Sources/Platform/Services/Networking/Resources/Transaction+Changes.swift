@@ -6,10 +6,10 @@ import ServiceAPI
 // Creating, updating and deleting with all rules: access, quotas, the resource's own, and events. The limits of the
 // fields have been checked when the request was decoded.
 extension Transaction {
-    /// `preset` sets what the service chooses itself, whatever the caller may set.
+    /// `preset` sets what the service chooses itself, whatever the caller may set. A restore gives a free `id`.
     @discardableResult
     func create<Rules: Resource>(
-        _ type: Rules.Type, _ request: Rules.Item, preset: ((inout Rules.Item) -> Void)? = nil
+        _ type: Rules.Type, _ request: Rules.Item, id: Rules.ID? = nil, preset: ((inout Rules.Item) -> Void)? = nil
     ) throws -> Rules.Item {
         try authorize(type, request, over: nil)
         var item = request
@@ -21,6 +21,7 @@ extension Transaction {
             throw Fault.malformed("project_id is required with a token that has no project.")
         }
         stamp(&item)
+        if let id { item.id = id }
         try type.prepare(&item, self)
         if !item.projectID.isEmpty { try locks.require(Lock.project(item.projectID)) }
         if type.hasQuota { try NetworkQuotas.requireRoom(for: type.table, in: item.projectID, self) }

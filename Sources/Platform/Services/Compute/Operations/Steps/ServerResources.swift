@@ -154,10 +154,8 @@ struct ServerResources: Sendable {
                     && ["", port.macAddress.description].contains(interface.macAddress)
             }
             let request = try NetworkPlan.port(for: interface, of: server, groups: Array(server.securityGroupIDs))
-            let port = try found.map { spare.remove(at: $0) } ?? Self.create(request, like: interface, client)
+            let port = try found.map { spare.remove(at: $0) } ?? client.create(request)
             interfaces[index].portID = port.id
-            interfaces[index].formerMAC = nil
-            interfaces[index].formerAddresses = nil
         }
         let bound = try bind(
             interfaces.compactMap(\.portID), to: server.host, limits: server.flavor.portLimits, as: server.hostname)
@@ -166,30 +164,6 @@ struct ServerResources: Sendable {
         }
         for (index, port) in bound.enumerated() { (interfaces[index].macAddress, interfaces[index].mtu) = port }
         return interfaces
-    }
-
-    /// Creates a port with as many of the interface's former addresses as it can have. Those of the request prevail.
-    private static func create(_ request: PortView, like interface: ServerInterface, _ client: NetworkClient) throws
-        -> PortView
-    {
-        var attempts = [request]
-        if interface.macAddress.isEmpty, let mac = interface.formerMAC.flatMap({ MACAddress($0) }) {
-            attempts.insert(request, at: 0)
-            attempts[0].requestedMAC = mac
-        }
-        let addresses = (interface.formerAddresses ?? []).compactMap { IPAddress($0) }
-        if interface.requestedAddress == nil, !addresses.isEmpty {
-            let addressed = attempts.map { attempt in
-                var attempt = attempt
-                attempt.requestedIPs = addresses.map { .init(ipAddress: $0) }
-                return attempt
-            }
-            attempts = addressed + attempts
-        }
-        for attempt in attempts.dropLast() {
-            do { return try client.create(attempt) } catch let fault as Fault where fault.status < 500 {}
-        }
-        return try client.create(request)
     }
 
     /// Binds those of the ports that still exist, in order. Without a host they stay the server's, but unbound.

@@ -1,0 +1,66 @@
+import PlatformKit
+import ServiceAPI
+
+/// Brings a server back from the trash. Block storage keeps the item, and passes the user's request on.
+struct TrashHandlers: Sendable {
+    let context: Context
+
+    var routes: [Route] {
+        let rule = Rule.writer("servers:create").throughService
+        return [Route(.post, "/os-trash/{id}/restore", rule, [202, .errors(413)], run: restore)]
+    }
+
+    private func restore(_ given: Call, _ request: TrashRestoreRequest) throws -> TrashRestoreView {
+        let item = try context.volumes(as: given.user, given.id).trashItem(given.pathID())
+        guard item.kind == .server else { throw Fault.notFound("Server in the trash", item.id) }
+        guard let call = try given.acting(in: item.projectID, context.world) else {
+            throw Fault.conflict("The server's project has been deleted.")
+        }
+        var body = RestoreServerBody()
+        if let name = request.name { body.server.name = try FieldOption.printableName.check(name, named: "name") }
+        let source = ServerOrigin.Source(
+            kind: "trash", serverID: ServerID(item.resourceID), serverName: item.name ?? item.resourceID,
+            projectID: item.projectID,
+            past: try ServerDescription(stored: item.details))
+        let origin = try ServerOrigin(source, body, context, call) { _ in try disks(of: item, source.past, call) }
+        let created = try origin.creation().create()
+        var view = TrashRestoreView()
+        view.kind = .server
+        view.resourceID = created.id.text
+        view.name = created.template.name
+        view.notes = created.report?.notes ?? []
+        return view
+    }
+
+    /// The item has the disks that went with the server. Its other volumes were only detached.
+    private func disks(of item: TrashItemView, _ past: ServerDescription, _ call: Call) throws -> ServerOrigin.Disks {
+        guard let saved = past.trashed?.disks else { throw Fault(500, "The item does not describe a server.") }
+        let pairs = try context.volumes(as: .nova, call.id).checkRestore(of: item.id)
+        let client = try context.volumes(as: call.user, call.id)
+        var result = ServerOrigin.Disks()
+        var withdrawn: [ServerDisk] = []
+        for var disk in saved {
+            disk.isTentative = false
+            disk.staleAttachmentID = nil
+            if let pair = pairs.first(where: { $0.sourceID == disk.volumeID }) {
+                disk.volumeID = pair.volumeID
+                withdrawn.append(disk)
+                disk.deletesWithServer = false
+            } else {
+                let volume = try client.find(VolumeView.self, disk.volumeID)
+                guard let volume, volume.projectID == item.projectID, volume.status == .available else {
+                    let state = volume.map { $0.projectID == item.projectID ? $0.status.rawValue : "transferred" }
+                    let problem = "The volume \(disk.volumeID), which was \(disk.device), is \(state ?? "deleted")"
+                    guard disk.role != .root else { throw Fault.conflict("\(problem). Make it available first.") }
+                    result.notes.append("\(problem), so it is not attached.")
+                    continue
+                }
+                disk.isReadOnly = disk.role == .cdrom ? disk.isReadOnly : volume.isReadOnly
+            }
+            disk.source = .existing
+            result.all.append(disk)
+        }
+        result.fromTrash = .init(itemID: item.id, pairs: pairs, disks: withdrawn)
+        return result
+    }
+}
