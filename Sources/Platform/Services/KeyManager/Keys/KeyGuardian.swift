@@ -40,7 +40,7 @@ final class KeyGuardian: Sendable {
     /// The search for locked objects is too costly to repeat often during a waiting period.
     private static let warningNanoseconds: UInt64 = 86_400_000_000_000
     private static let recheckNanoseconds: UInt64 = 600_000_000_000
-    private static let neededByVolume = "a volume, a snapshot or a backup needs it"
+    private static let neededByVolume = "a volume, a snapshot, a backup or an item in the trash needs it"
     /// Of a project's deleted volumes. Older ones wait for only a day.
     private static let maxReleasedKeys = 1000
     /// Further keys of a project share one alert, so that they crowd out no other project's.
