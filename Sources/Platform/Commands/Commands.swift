@@ -5,6 +5,7 @@ package var serverCommands: [any ParsableCommand.Type] {
     [LaunchCommand.self, ServerCommand.self, ScheduleCommand.self]
 }
 
+package var trashCommand: any ParsableCommand.Type { TrashCommand.self }
 package var imageCommand: any ParsableCommand.Type { ImageCommand.self }
 package var projectCommand: any ParsableCommand.Type { ProjectCommand.self }
 package var kmsCommand: any ParsableCommand.Type { KMSCommand.self }

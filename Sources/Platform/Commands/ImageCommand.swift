@@ -32,7 +32,7 @@ struct ImageCommand: ParsableCommand {
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { try ProjectImages($0, log: ProgressLog()).delete(images, confirm: confirmation.ask) }
+            try cloud.run { try ProjectImages($0, log: ProgressLog()).delete(images, confirm: confirmation.askToDelete(in: $0)) }
         }
     }
 

@@ -47,7 +47,7 @@ extension ServerCommand {
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete",
-            abstract: "Delete servers with their root disks. At a terminal, asks first.",
+            abstract: "Move servers to the trash, with their root disks. At a terminal, asks first.",
             discussion: "Example: ringfort server delete web-1 web-2")
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
@@ -55,7 +55,7 @@ extension ServerCommand {
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).delete(confirm: confirmation.ask) }
+            try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).delete(confirm: confirmation.askToDelete(in: $0)) }
         }
     }
 }

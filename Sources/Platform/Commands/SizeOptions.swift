@@ -18,7 +18,7 @@ struct SizeOptions: ParsableArguments {
     }
 
     /// Rounding 4GB would give a size that nobody means, and that no flavor has.
-    private static func whole(_ text: String, unit: Int64, _ name: String) throws -> Int {
+    static func whole(_ text: String, unit: Int64, _ name: String) throws -> Int {
         guard let bytes = Quantities.bytes(text, bareUnit: unit), bytes.isMultiple(of: unit) else {
             throw ValidationError("expected whole \(name), or a size in binary units such as 4GiB")
         }

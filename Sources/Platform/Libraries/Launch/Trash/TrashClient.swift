@@ -1,0 +1,201 @@
+import JSON
+package import PlatformKit
+import ServiceAPI
+
+/// `ringfort trash`
+package struct TrashClient {
+    private typealias Item = Received<TrashItemView>
+
+    private static let pageSize = 1000
+    private static let maxListed = 100_000
+
+    private let session: CloudSession
+    private let log: ProgressLog
+
+    package init(_ session: CloudSession, log: ProgressLog) {
+        self.session = session
+        self.log = log
+    }
+
+    /// Newest first.
+    package func list(kind: TrashKind?) throws -> CommandResult {
+        let items = try all().filter { kind ?? $0.view.kind == $0.view.kind }
+        let rows = items.map(\.view).map { item -> [String] in
+            let until = item.status == .restorable ? item.expiresAt.text(.secondsWithZone) : item.status.rawValue
+            return [
+                item.kind.rawValue, item.label, Self.size(item.bytes), "\(item.snapshots)",
+                item.deletedAt.text(.secondsWithZone), until, item.id.text,
+            ]
+        }
+        let table = try session.table(
+            [["KIND", "NAME", "SIZE", "SNAPSHOTS", "DELETED", "KEPT UNTIL", "ID"]] + rows,
+            ownedBy: items.map(\.view.projectID), in: session.scope)
+        let limits = try session.trashLimits(of: session.scope)
+        let evictions = items.map(\.view).compactMap { item in item.reason.map { "The \(item.title): \($0)" } }
+        let bytes = items.map(\.view).filter { $0.status != .evicted }.reduce(0) { $0 + $1.bytes + $1.snapshotBytes }
+        let total = "With their snapshots, these count as \(Self.size(bytes))."
+        return CommandResult(
+            ["items": .array(items.map(\.document)), "limits": limits.document], table: table,
+            notes: evictions + (bytes > 0 ? [total] : []) + [describe(limits.view, isDefault: session.scope == .all)])
+    }
+
+    package func show(_ name: String) throws -> CommandResult {
+        let item = try session.get(Item.self, .volume, "/trash/\(find(name, among: all()).id)")
+        let view = item.view
+        var rows = [
+            ["Kind", view.kind.rawValue], ["Name", view.label], ["Status", view.reason ?? view.status.rawValue],
+            ["Project", try session.projectName(view.projectID)], ["Former id", view.resourceID],
+            ["Deleted", "\(view.deletedAt.text(.secondsWithZone)) by user \(view.userID)"],
+        ]
+        if view.status != .evicted { rows.append(["Kept until", view.expiresAt.text(.secondsWithZone)]) }
+        rows += [["Size", Self.size(view.bytes)], ["Snapshots", "\(view.snapshots)"]]
+        rows += view.volumes.map { ["Disk", "\($0.volumeID) (\($0.size) GiB)"] }
+        return CommandResult(item.document, table: rows + [["ID", view.id.text]], notes: [])
+    }
+
+    /// Waits until a server or a database is back.
+    package func restore(_ name: String, as newName: String?) throws -> CommandResult {
+        let item = try find(name, among: all())
+        log.step("Restoring the \(item.title)")
+        let request = TrashRestoreRequest { if let newName { $0.name = newName } }
+        let result = try session.submit(.volume, "POST", "/trash/\(item.id)/restore", request)
+            .view(Received<TrashRestoreView>.self)
+        let restored = result.view
+        if let problem = try problem(awaiting: restored) {
+            let isKept = try session.ifFound { try session.get(Item.self, .volume, "/trash/\(item.id)") } != nil
+            let fate = isKept ? " It is still in the trash." : ""
+            throw LaunchError("the restore of the \(item.title) has failed: \(problem)\(fate)")
+        }
+        let title = "\(item.kind.rawValue) \(restored.name ?? item.label) (\(restored.resourceID))"
+        return CommandResult(result.document, lines: ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes)
+    }
+
+    private func problem(awaiting restored: TrashRestoreView) throws -> String? {
+        switch restored.kind {
+        case .volume, .image: return nil
+        case .server:
+            let server = try session.wait { () -> ServerView? in
+                let server = try session.server(id: ServerID(restored.resourceID))
+                return server.isBusy ? nil : server
+            }
+            return server.state == .error ? server.basics.fault?.message ?? "Its status is ERROR." : nil
+        case .database:
+            let instance = try session.wait { () -> DatabaseInstanceView? in
+                let instance = try session.get(DatabaseInstanceView.self, .database, "/instances/\(restored.resourceID)")
+                return ["BUILD", "REBOOT"].contains(instance.status) ? nil : instance
+            }
+            return instance.isReady ? nil : instance.fault?.message ?? "Its status is \(instance.status)."
+        }
+    }
+
+    /// Deletes these items for good, or with `nil` all. Finds every one before it calls `confirm`.
+    package func delete(_ names: [String]?, confirm: (String) throws -> Void) throws -> CommandResult {
+        let known = try all()
+        var seen: Set<TrashItemID> = []
+        let items = try (names?.map { try find($0, among: known) } ?? known.map(\.view)).filter {
+            seen.insert($0.id).inserted
+        }
+        for item in items { log.step("To be deleted for good: the \(item.title)\(try session.mention(item.projectID))") }
+        if !items.isEmpty { try confirm("Delete \(items.count) item(s)?") }
+        var failures: [String] = []
+        for item in items {
+            do { _ = try session.ifFound { try session.send(.volume, "DELETE", "/trash/\(item.id)") } } catch {
+                failures.append("\(item.title): \(error)")
+            }
+        }
+        guard failures.isEmpty else { throw LaunchError(failures.joined(separator: "; ")) }
+        let views = items.map { item -> JSONValue in
+            ["id": item.id.stored, "kind": item.kind.rawValue.stored, "name": item.name.stored]
+        }
+        return CommandResult(["items": .array(views)], "Deleted \(items.count) item(s) for good.")
+    }
+
+    /// Changes the limits of a project, or without one the defaults. Calls `confirm` if it lowers one.
+    package func set(seconds: Int?, gigabytes: Int?, project: String?, confirm: (String) throws -> Void) throws
+        -> CommandResult
+    {
+        guard session.isAdministrator else { throw LaunchError("only an administrator can change the trash's limits") }
+        let scope = try project.map { try session.scope(project: $0) } ?? .all
+        let before = try session.trashLimits(of: scope).view
+        func bound(_ gigabytes: Int) -> Int { gigabytes == Quotas.unlimited ? .max : gigabytes }
+        if seconds ?? .max < before.seconds || gigabytes.map(bound) ?? .max < bound(before.gigabytes) {
+            try confirm("Lower the limit, and delete the items that are beyond it?")
+        }
+        var request = TrashLimitsRequest()
+        if scope != .all { request.projectID = scope.projectID ?? session.project }
+        if let seconds { request.seconds = seconds }
+        if let gigabytes { request.gigabytes = gigabytes }
+        let limits = try session.submit(.volume, "PUT", "/trash_limits", request).view(Received<TrashLimitsView>.self)
+        return CommandResult(limits.document, describe(limits.view, isDefault: scope == .all))
+    }
+
+    // MARK: Parts
+
+    private func describe(_ limits: TrashLimitsView, isDefault: Bool) -> String {
+        guard limits.seconds > 0 else {
+            return "Deletions are final" + (limits.awaitsUpgrade ? " until `ringfort upgrade finish`." : ".")
+        }
+        let limit = limits.gigabytes == Quotas.unlimited ? "any size" : "\(limits.gigabytes) GiB"
+        let subject = isDefault ? "By default, a project's trash" : "The project's trash"
+        return "\(subject) keeps items for \(limits.retention), up to \(limit)."
+    }
+
+    /// By its own id, or by the id or the name that the resource had.
+    private func find(_ name: String, among items: [Item]) throws -> TrashItemView {
+        let views = items.map(\.view)
+        if let item = views.first(where: { $0.id.text == name }) { return item }
+        let named = views.filter { $0.resourceID == name || $0.name == name }
+        let kept = named.filter { $0.status != .evicted }
+        guard kept.count < 2 else {
+            let shown = try kept.prefix(20).map {
+                "\($0.id) (\($0.kind.rawValue)\(try session.mention($0.projectID)), deleted \($0.deletedAt.text(.secondsWithZone)))"
+            }
+            throw LaunchError("\(kept.count) items are named \(name); use an id: \(shown.joined(separator: ", "))")
+        }
+        guard let item = kept.first ?? named.first else {
+            let hint = session.scope == .own && session.isAdministrator ? " --all-projects" : ""
+            throw LaunchError("the trash has no \(name); see `ringfort trash list\(hint)`")
+        }
+        return item
+    }
+
+    private func all() throws -> [Item] {
+        var items: [Item] = []
+        while items.count <= Self.maxListed {
+            var query = TrashQuery()
+            if session.scope == .all { query.allTenants = true }
+            if let id = session.scope.projectID { query.projectID = id }
+            query.page.limit = Self.pageSize
+            query.page.marker = items.last?.view.id.text
+            let page = try session.get([Item].self, .volume, "/trash", query)
+            items += page
+            if page.count < Self.pageSize { return items }
+        }
+        throw LaunchError("the trash has more than \(Self.maxListed) items; name a project")
+    }
+
+    /// Rounded up.
+    private static func size(_ bytes: Int) -> String {
+        bytes < 1 << 30 ? "\((bytes + 1 << 20 - 1) >> 20) MiB" : "\((bytes + 1 << 30 - 1) >> 30) GiB"
+    }
+}
+
+extension CloudSession {
+    /// For all projects, the defaults.
+    fileprivate func trashLimits(of scope: ProjectScope) throws -> Received<TrashLimitsView> {
+        var query = TrashLimitsQuery()
+        if scope == .all { query.defaults = true }
+        if let id = scope.projectID { query.projectID = id }
+        return try get(Received<TrashLimitsView>.self, .volume, "/trash_limits", query)
+    }
+
+    /// What a question says before a server, a volume or an image is deleted. Other clouds have no trash.
+    package var deletionNotice: String {
+        (try? trashLimits(of: scope).view.notice) ?? TrashLimitsView().notice
+    }
+}
+
+extension TrashItemView {
+    fileprivate var label: String { name ?? resourceID }
+    fileprivate var title: String { "\(kind.rawValue) \(label)" }
+}
