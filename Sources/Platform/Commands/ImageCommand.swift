@@ -32,7 +32,9 @@ struct ImageCommand: ParsableCommand {
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { try ProjectImages($0, log: ProgressLog()).delete(images, confirm: confirmation.askToDelete(in: $0)) }
+            try cloud.run {
+                try ProjectImages($0, log: ProgressLog()).delete(images, confirm: confirmation.askToDelete(in: $0))
+            }
         }
     }
 

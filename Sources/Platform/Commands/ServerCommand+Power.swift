@@ -55,7 +55,9 @@ extension ServerCommand {
         @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).delete(confirm: confirmation.askToDelete(in: $0)) }
+            try cloud.run {
+                try ServerActions(on: servers, $0, log: ProgressLog()).delete(confirm: confirmation.askToDelete(in: $0))
+            }
         }
     }
 }

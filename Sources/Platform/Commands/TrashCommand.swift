@@ -33,7 +33,8 @@ struct TrashCommand: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Show an item of the trash.", discussion: "Example: ringfort trash show web-1")
+            commandName: "show", abstract: "Show an item of the trash.",
+            discussion: "Example: ringfort trash show web-1")
 
         @Argument(help: TrashCommand.itemHelp) var item: String
         @OptionGroup var cloud: ScopedAccessOptions

@@ -24,6 +24,8 @@ struct VolumeDeleteCommand: ParsableCommand {
     @OptionGroup var confirmation: Confirmation
 
     func run() throws {
-        try cloud.run { try ProjectVolumes($0, log: ProgressLog()).delete(volumes, confirm: confirmation.askToDelete(in: $0)) }
+        try cloud.run {
+            try ProjectVolumes($0, log: ProgressLog()).delete(volumes, confirm: confirmation.askToDelete(in: $0))
+        }
     }
 }

@@ -48,6 +48,7 @@ REVERSIBLE = {
     "settings": "set unset",
     "site": "link token",
     "token": "create",
+    "trash": "restore",
     "user": "create disable enable set-key",
     "user policy": "set",
     "volume": "export export-request rewind usage",

@@ -17,7 +17,9 @@ import VolumeExport
 /// The block storage service with its own threads, so that a slow store or backup target holds up no other service.
 package final class BlockStorageAssembly: ServiceAssembly {
     package static let name = "block storage"
-    package static var commands: ServiceCommands { ServiceCommands(use: [trashCommand], administration: [VolumeCommand.self]) }
+    package static var commands: ServiceCommands {
+        ServiceCommands(use: [trashCommand], administration: [VolumeCommand.self])
+    }
     /// The name of its database file and of its schema on PostgreSQL.
     package static let database = "volumes"
 

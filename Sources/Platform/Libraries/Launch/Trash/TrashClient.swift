@@ -67,7 +67,8 @@ package struct TrashClient {
             throw LaunchError("the restore of the \(item.title) has failed: \(problem)\(fate)")
         }
         let title = "\(item.kind.rawValue) \(restored.name ?? item.label) (\(restored.resourceID))"
-        return CommandResult(result.document, lines: ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes)
+        return CommandResult(
+            result.document, lines: ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes)
     }
 
     private func problem(awaiting restored: TrashRestoreView) throws -> String? {
@@ -81,7 +82,8 @@ package struct TrashClient {
             return server.state == .error ? server.basics.fault?.message ?? "Its status is ERROR." : nil
         case .database:
             let instance = try session.wait { () -> DatabaseInstanceView? in
-                let instance = try session.get(DatabaseInstanceView.self, .database, "/instances/\(restored.resourceID)")
+                let instance = try session.get(
+                    DatabaseInstanceView.self, .database, "/instances/\(restored.resourceID)")
                 return ["BUILD", "REBOOT"].contains(instance.status) ? nil : instance
             }
             return instance.isReady ? nil : instance.fault?.message ?? "Its status is \(instance.status)."
@@ -95,7 +97,9 @@ package struct TrashClient {
         let items = try (names?.map { try find($0, among: known) } ?? known.map(\.view)).filter {
             seen.insert($0.id).inserted
         }
-        for item in items { log.step("To be deleted for good: the \(item.title)\(try session.mention(item.projectID))") }
+        for item in items {
+            log.step("To be deleted for good: the \(item.title)\(try session.mention(item.projectID))")
+        }
         if !items.isEmpty { try confirm("Delete \(items.count) item(s)?") }
         var failures: [String] = []
         for item in items {
