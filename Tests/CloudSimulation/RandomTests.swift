@@ -109,7 +109,8 @@ struct RandomTests {
         }
         let server = try cloud.pick(servers)
         let path = "v2.1/servers/\(server.id)"
-        switch time.random(below: 25) {
+        switch time.random(below: 28) {
+        case 25...: try cloud.useTrashAtRandom(volumes)
         case 20...: try cloud.protectAtRandom(server)
         case 0: try cloud.send("compute", "DELETE", path)
         case 1: try cloud.create("volume", "v3/volumes", "volume", ["size": 1])

@@ -29,6 +29,7 @@ LISTS = (
     ("/volume/v3/volumes", "volumes"),
     ("/image/v2/images?owner={project}", "images"),
     ("/networking/v2.0/networks?project_id={project}", "networks"),
+    ("/volume/v3/trash", "items"),
 )
 
 
