@@ -29,8 +29,8 @@ package struct OperatorQuota {
     package func usage() async throws(OperationError) -> Usage {
         let state = try await loop.replicas.read(target)
         let bytes =
-            if target.isContainer { await QuotaLeftovers.counted(in: target, state, loop) } else {
-                max(0, await QuotaLeftovers.measure(target, loop).values.reduce(state.bytes, &-))
+            if target.isContainer { await QuotaLeftovers.counted(in: target, state, loop).bytes } else {
+                max(0, await QuotaLeftovers.measure(target, loop).uncounted.values.reduce(state.bytes, &-))
             }
         return Usage(
             exists: state.isLive, bytes: bytes, objects: state.count,

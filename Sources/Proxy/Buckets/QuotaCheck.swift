@@ -128,7 +128,9 @@ package final class QuotaCheck {
                 quotas.container.lacksBytes(for: wanted, with: Quota.total([container, commit?.ahead ?? (0, 0)]))
             {
                 let recent = commits.recent(in: bucket.hash, now: loop.eventLoop.now).bytes
-                container.bytes = await QuotaLeftovers.counted(in: table, state, recent: recent, loop)
+                let counted = await QuotaLeftovers.counted(in: table, state, recent: recent, loop)
+                try quotas.container.checkBacklog(ofUnusedParts: counted.unusedParts)
+                container.bytes = counted.bytes
             }
         }
         let isFresh = account.map { loop.eventLoop.now - $0.readAt < Self.accountLifetime } ?? false
@@ -147,7 +149,10 @@ package final class QuotaCheck {
                 || quotas.policy.lacksBytes(for: wanted, with: listed.policy)
         else { return listed }
         let table = TableTarget(cluster: loop.cluster, account: head.account)
-        return usage(container, quotas, without: await commits.leftovers.uncounted(in: table, loop))
+        let leftovers = await commits.leftovers.uncounted(in: table, loop)
+        try quotas.account.checkBacklog(ofUnusedParts: leftovers.unusedParts.values.reduce(0, &+))
+        try quotas.policy.checkBacklog(ofUnusedParts: leftovers.unusedParts[quotas.policyIndex] ?? 0)
+        return usage(container, quotas, without: leftovers.uncounted)
     }
 
     /// The state of a table: from its lease if `isCovered` accepts that, and otherwise from its replicas.
@@ -174,7 +179,7 @@ package final class QuotaCheck {
         return quota.isExceeded(by: size, with: Quota.total([listed, ahead, recent]))
     }
 
-    private func usage(_ container: Quota.Usage, _ quotas: Quotas, without leftovers: QuotaLeftovers.AccountBytes)
+    private func usage(_ container: Quota.Usage, _ quotas: Quotas, without leftovers: [UInt8: Int64])
         -> Quotas.Usage
     {
         guard let account else { return Quotas.Usage(container: container) }

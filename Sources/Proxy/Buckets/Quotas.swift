@@ -26,6 +26,14 @@ struct Quota: Equatable, Sendable {
         return used > bytes ? nil : bytes - used
     }
 
+    /// Parts that wait for the sweeper count in no quota, but may take only as much again. Clients retry this refusal.
+    func checkBacklog(ofUnusedParts unused: Int64) throws(OperationError) {
+        guard let bytes, UInt64(clamping: unused) > max(bytes, Self.minBacklog) else { return }
+        throw OperationError(.unavailable, "The parts of deleted objects are still being removed. Please try again.")
+    }
+
+    private static let minBacklog: UInt64 = 16 << 20
+
     /// A manifest can stand for so many bytes that the sum overflows.
     static func total(_ parts: [Usage]) -> Usage {
         parts.reduce((0, 0)) { (min($0.bytes + min($1.bytes, maxBytes), maxBytes), $0.count + $1.count) }

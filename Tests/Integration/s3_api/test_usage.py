@@ -167,6 +167,33 @@ class UsageTests(SnapshotTestCase):
         figures = [(usage[term]["bytes"], usage[term]["count"]) for term in ("current", "old_versions")]
         self.assertEqual(figures, [(1_000, 2), (0, 1)])
 
+    def test_parts_that_wait_for_the_sweeper_have_a_limit(self):
+        def put():
+            return self.client("PUT", f"{self.container}/more", b"x").status
+
+        self.command("workers", "pause", "upload-sweeper")
+        self.addCleanup(self.command, "workers", "resume", "upload-sweeper")
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": str(10 << 20)})
+        for status in (201, 503):
+            upload = Upload(self.bucket, "big")
+            upload.send(1, bytes(9 << 20))
+            upload.complete()
+            self.bucket.delete_object(Key="big")
+            sync_replicas(self.store)
+            self.assertEqual(put(), status)
+        self.command("workers", "resume", "upload-sweeper")
+        run_workers(self.store, "upload-sweeper")
+        self.assertEqual(put(), 201)
+
+    def test_the_stores_own_account_can_be_shown_and_not_changed(self):
+        self.command("usage", ".ringfort/buckets")
+        self.assertGreater(self.command("quota", "show", "account", ".ringfort")["objects"], 0)
+        for words in (
+            ("quota", "set", "account", ".ringfort", "--size", 1),
+            ("bucket", "transfer", ".ringfort/x", "--to", "admin"),
+        ):
+            self.assertIn("belongs to the store", ringfort(*words, "--data", self.store.data, check=False).stderr)
+
     def test_the_right_to_list_a_prefix_shows_no_usage(self):
         mine = {"StringLike": {"s3:prefix": "mine/*"}}
         user = self.user(

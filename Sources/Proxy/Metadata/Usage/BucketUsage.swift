@@ -21,6 +21,8 @@ package struct BucketUsage: Sendable {
     package let hasBase: Bool
     /// Whether the replicas have agreed, so that another measurement would give the same.
     let isSettled: Bool
+    /// The parts that wait for the sweeper.
+    private(set) var unusedPartBytes: Int64 = 0
     /// The manifests of static large objects. They are overhead, but a client can put any data into one.
     private var clientManifests = Amount()
 
@@ -104,6 +106,7 @@ package struct BucketUsage: Sendable {
         space[.uploads] = Amount(bytes: bytes, diskBytes: disk, count: uploads.count)
         let left = Amount(bytes: unused.bytes, diskBytes: unused.diskBytes) - space[.uploads]
         space[.overhead] = space[.overhead] + left
+        unusedPartBytes = left.bytes
     }
 
     /// After the last snapshot, kept records only wait for the `snapshots` worker.

@@ -12,6 +12,8 @@ struct UnusedPartsSweep {
     let control: WorkerControl
     let bucket: TableTarget
     let facts: ContainerFacts
+    /// How long `run` has spent on deleting, as opposed to searching.
+    var deletingTime = TimeAmount.zero
 
     private struct Marker {
         let name: [UInt8]
@@ -36,7 +38,7 @@ struct UnusedPartsSweep {
     private var loop: ProxyLoop { walk.loop }
 
     /// Returns whether it has seen all markers, and nothing is left to do.
-    func run() async -> Bool {
+    mutating func run() async -> Bool {
         var query = ListTable(
             table: bucket.address(0), limit: Self.pageSize, marker: UploadName.completed, prefix: UploadName.completed)
         var isClean = true
@@ -48,6 +50,8 @@ struct UnusedPartsSweep {
             guard let unlisted = await findUnlisted(markers) else { return false }
             let garbage = await confirmUnused(unlisted.filter { $0.endOfGrace ?? now <= now }, now: now)
             for marker in garbage {
+                let began = loop.eventLoop.now
+                defer { deletingTime += loop.eventLoop.now - began }
                 guard await deleteUpload(of: marker) else { return false }
             }
             isClean = isClean && garbage.count == unlisted.count

@@ -24,7 +24,7 @@ package final class UploadSweeper: @unchecked Sendable {
     private var swept: [PathHash: (change: Timestamp, notBefore: NIODeadline)] = [:]
 
     private static let maxRemembered = 100_000
-    /// A bucket rests this many times as long as its sweep has taken.
+    /// A bucket rests this many times as long as its search has taken. Writers with a quota may wait for the next one.
     private static let restFactor: Int64 = 99
 
     /// - Parameters:
@@ -72,9 +72,11 @@ package final class UploadSweeper: @unchecked Sendable {
         }
         control.note(activity: "comparing \(bucket.path)")
         let facts = ContainerFacts(of: bucket.hash, head: head)
-        let isClean = await UnusedPartsSweep(walk: walk, control: control, bucket: bucket, facts: facts).run()
+        var sweep = UnusedPartsSweep(walk: walk, control: control, bucket: bucket, facts: facts)
+        let isClean = await sweep.run()
         if swept.count >= Self.maxRemembered { swept.removeAll() }
-        let rest = TimeAmount.nanoseconds((walk.eventLoop.now - began).nanoseconds * Self.restFactor)
+        let rest = TimeAmount.nanoseconds(
+            (walk.eventLoop.now - began - sweep.deletingTime).nanoseconds * Self.restFactor)
         swept[bucket.shareHash] = (isClean ? state.lastChange : .never, walk.eventLoop.now + rest)
     }
 }
