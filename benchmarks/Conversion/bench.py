@@ -50,10 +50,10 @@ class Store:
 
     def convert(self, bucket: str) -> float:
         """Returns its seconds, without the wait for the worker's next pass."""
-        self.command("bucket", "set", bucket, "--storage-policy", "cold", "--raise-later", "--no-wait")
+        self.command("bucket", "set", bucket, "--storage-policy", "cold", "--no-wait")
         # The pass ends with a reminder to raise the records' replicas.
         seconds = timed(lambda: self.command("workers", "run", "bucket-conversion", "--wait", check=False))
-        self.command("bucket", "set", bucket, "--storage-policy", "cold", "--raise-later")
+        self.command("bucket", "set", bucket, "--storage-policy", "cold")
         return seconds
 
     def disk_bytes(self) -> int:

@@ -80,8 +80,8 @@ enum BucketCommand {
         @OptionGroup var access: EndpointOptions
 
         func validate() throws {
-            guard settings.storagePolicy != nil || !conversion.noWait && !conversion.raiseLater else {
-                throw ValidationError("--no-wait and --raise-later need --storage-policy.")
+            guard settings.storagePolicy != nil || !conversion.noWait else {
+                throw ValidationError("--no-wait needs --storage-policy.")
             }
             guard !settings.isEmpty else {
                 throw ValidationError("Give --versioning, --public, --quota or another setting; --help lists them.")
@@ -92,9 +92,7 @@ enum BucketCommand {
             let bucket = Bucket(name, client)
             let quota = try settings.quotaAccess(to: bucket)
             try settings.rules.confirmLock(of: bucket, present: BucketConfiguration(of: bucket), settings.confirmation)
-            if let policy = settings.storagePolicy {
-                try bucket.convert(to: policy, raisesLater: conversion.raiseLater)
-            }
+            if let policy = settings.storagePolicy { try bucket.convert(to: policy) }
             try settings.apply(to: bucket, quota)
             if settings.storagePolicy != nil { try conversion.wait(for: bucket) }
             try show(bucket, json: access.json)

@@ -10,12 +10,6 @@ struct ConversionOptions: ParsableArguments {
     @Flag(help: "Return when the conversion has started. `bucket show` has its progress.")
     var noWait = false
 
-    @Flag(
-        help: ArgumentHelp(
-            "Convert before the bucket's records have as many replicas as the new policy needs.",
-            discussion: "Raising them afterwards takes less space. `doctor` reports the bucket until then."))
-    var raiseLater = false
-
     private static let pollMicroseconds: UInt32 = 500_000
 
     /// Shows the progress until all bodies have moved. Interrupting it does not stop the conversion.
@@ -31,10 +25,12 @@ struct ConversionOptions: ParsableArguments {
                 log.step("Converting \(bucket.name) to \(storage.policy). It goes on if you interrupt this command.")
             }
             if let problem = conversion.problem {
-                guard raiseLater, conversion.hasMovedAll else {
+                guard conversion.hasMovedAll else {
                     throw CommandError("the conversion has stalled: \(problem)")
                 }
-                return log.step("All objects have moved, but \(problem).")
+                return log.step(
+                    "All objects have moved. The bucket is not yet as available as \(storage.policy) allows: \(problem). "
+                        + "Convert the other buckets first, because that also copies their objects.")
             }
             log.transfer(conversion.bytes, of: conversion.totalBytes)
             usleep(Self.pollMicroseconds)

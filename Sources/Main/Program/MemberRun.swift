@@ -154,6 +154,9 @@ struct MemberRun {
             map.map?.node(map.nodeID)?.name
         }
         gateway?.peers.value = { [map = member.map] in map.probes.mapValues(\.isUp) }
+        gateway?.fileSystems.value = { [map = member.map, directory = member.directory] in
+            try SpaceReport.fileSystems(of: map.map?.nodes ?? [], directory)
+        }
     }
 
     private func startHealthMonitor() throws -> HealthMonitor {

@@ -15,21 +15,19 @@ struct ConversionPlan {
     ///
     /// - Parameters:
     ///   - bytes: of all the bucket's records.
-    ///   - raisesLater: whether the records may get the replicas that keep them readable after the bodies have moved.
-    func check(bytes: Int64, raisesLater: Bool) async throws(OperationError) {
+    ///   - fileSystems: the identities of those of the devices. A device without one counts as a file system.
+    func check(bytes: Int64, fileSystems: [UInt16: String]) async throws(OperationError) {
         guard cluster.formats >= .release1Point1 else { throw refusal("it needs `ringfort upgrade finish`") }
         if let eventual = [head.policy, policy].first(where: cluster.isEventual) {
             throw refusal("the storage policy \(cluster.policyName(eventual)) has eventual consistency")
         }
         if let shortage {
             let lostDisks = cluster.fragments[policy]?.scheme.parity ?? replicas(of: policy) - 1
+            // Raising their ring also copies the bodies that are still in it, so that comes last if it risks no data.
             let canWait = replicas(of: head.policy) > lostDisks && cluster.fragments[head.policy] == nil
             guard canWait else { throw refusal(shortage) }
-            guard raisesLater else {
-                throw refusal(shortage + ". That takes less space after the conversion: to allow it, add --raise-later")
-            }
         }
-        try await requireRoom(for: bytes)
+        try await requireRoom(for: bytes, on: fileSystems)
     }
 
     /// What to do if the records would not stay readable with as many lost disks as the bodies.
@@ -55,13 +53,15 @@ struct ConversionPlan {
     // MARK: Space
 
     /// Small objects do not move, but count here.
-    private func requireRoom(for bytes: Int64) async throws(OperationError) {
+    private func requireRoom(for bytes: Int64, on fileSystems: [UInt16: String]) async throws(OperationError) {
         // An unfinished conversion has left the rest where the records are, as far as anybody knows.
         let moved = ConversionProgress(of: head).map { min($0.bytes, bytes) } ?? bytes
         var growth: [UInt16: Double] = [:]
         for (policy, bytes) in [(policy, bytes), (head.bodyPolicy, -moved), (head.policy, moved - bytes)] {
             for (device, share) in shares(of: policy) { growth[device, default: 0] += share * Double(bytes) }
         }
+        var shared: [String: Double] = [:]
+        for (device, id) in fileSystems { shared[id, default: 0] += growth[device] ?? 0 }
         var seen: Set<UInt16> = []
         for (device, _) in shares(of: policy) where !seen.contains(device) {
             let reply = await loop.replicas.ask(.status, device: device, timeout: loop.limits.readTimeout)
@@ -71,15 +71,7 @@ struct ConversionPlan {
             }
             seen.formUnion(node.devices.map(\.device))
             for status in node.devices where growth[status.device] != nil {
-                // A node does not say here which devices share a file system. Those with the same figures may,
-                // although they are measured up to a second apart.
-                let tolerance = min(status.totalBytes / 1_000, 256 << 20)
-                let sharing = node.devices.filter {
-                    $0.device == status.device
-                        || $0.objects > 0 && $0.totalBytes == status.totalBytes
-                            && abs($0.freeBytes - status.freeBytes) <= tolerance
-                }
-                let needed = Int64(sharing.reduce(0) { $0 + (growth[$1.device] ?? 0) })
+                let needed = Int64(fileSystems[status.device].flatMap { shared[$0] } ?? growth[status.device] ?? 0)
                 guard needed > status.room else { continue }
                 throw refusal(
                     "it would not fit. The disk of \(status.name) needs \(needed >> 20) MiB more, "

@@ -25,6 +25,8 @@ package final class Gateway: Sendable {
     package let minio = SharedFunction<MinIOControls>()
     /// Whether each other node of the cluster responds, by its name.
     package let peers = SharedFunction<@Sendable () -> [String: Bool]>()
+    /// Asks the nodes for the identities of their devices' file systems. It blocks.
+    package let fileSystems = SharedFunction<@Sendable () throws -> [UInt16: String]>()
     let storedDocuments: StoredDocumentReports
     let accessLog: AccessLog
     let audit: (any AuditSink)?

@@ -56,10 +56,6 @@ class ResticConversionTests(unittest.TestCase):
         self.back_up(0, 160 * MIB)
         self.command("policy", "create", "cold", "--erasure", "4+2")
         change = ("bucket", "set", "restic", "--storage-policy", "cold")
-        self.assertIn("`ringfort policy set Policy-0 --replicas 5`", self.command(*change, check=False).stderr)
-        self.command("policy", "set", "Policy-0", "--replicas", 5, "--yes")
-        self.command("rebalance", "status", "--watch", timeout=300)
-
         self.command("workers", "pace", "bucket-conversion", MIB // 16)
         self.command(*change, "--no-wait")
         for number in range(KILLS):
@@ -70,7 +66,10 @@ class ResticConversionTests(unittest.TestCase):
             self.store.kill()
             self.store.start()
         self.command("workers", "pace", "bucket-conversion", 0)
-        self.command(*change, timeout=300)
+        self.assertIn("`ringfort policy set Policy-0 --replicas 5`", self.command(*change, timeout=300).stderr)
+        self.command("policy", "set", "Policy-0", "--replicas", 5, "--yes")
+        self.command("rebalance", "status", "--watch", timeout=300)
+        run_workers(self.store, "bucket-conversion")
         self.assertIsNone(self.conversion())
         run_workers(self.store, "object-replicator")
         sync_replicas(self.store)

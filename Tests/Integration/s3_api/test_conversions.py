@@ -301,7 +301,7 @@ class ConversionTests(SnapshotTestCase):
     def test_refusals_and_a_stalled_conversion(self):
         change = ("bucket", "set", self.name, "--storage-policy")
         self.assertIn("eventual consistency", self.refusal(*change, "loose"))
-        self.assertIn("`ringfort policy set Policy-0 --replicas 4`", self.refusal(*change, "four", "--raise-later"))
+        self.assertIn("`ringfort policy set Policy-0 --replicas 4`", self.refusal(*change, "four"))
         user = self.user("writer", self.on_bucket("s3:*"))
         self.send("PUT", status=403, by=user, subresource="ringfort-storage-policy")
         self.assertEqual(self.shown()["storage_policy"], "Policy-0")

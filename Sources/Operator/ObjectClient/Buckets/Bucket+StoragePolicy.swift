@@ -51,10 +51,10 @@ extension Bucket {
     }
 
     /// Starts a conversion, which the store carries out.
-    package func convert(to policy: String, raisesLater: Bool) throws {
+    package func convert(to policy: String) throws {
         _ = try requireStorage()
         var request = request("PUT", Self.storageSubresource)
-        request.headers = [Self.header(storagePolicy: policy), HTTPField("x-ringfort-raise-later", "\(raisesLater)")]
+        request.headers = [Self.header(storagePolicy: policy)]
         _ = try client.retrying(exceptAfter: Self.refusal) { try client.sendOnce(request) }
     }
 }

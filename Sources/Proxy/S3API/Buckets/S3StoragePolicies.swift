@@ -27,8 +27,7 @@ enum S3StoragePolicies {
 
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         guard let policy = try named(by: request) else { throw S3Error(.invalidArgument, "\(header) is missing.") }
-        let raisesLater = request.head.value(of: "x-ringfort-raise-later")?.equalsIgnoringCase("true") ?? false
-        do { try await permit.convert(to: policy, raisesLater: raisesLater) } catch let error as OperationError
+        do { try await permit.convert(to: policy) } catch let error as OperationError
             where error.kind == .conflict
         {
             // Clients would repeat the request after the usual code, OperationAborted.

@@ -12,7 +12,7 @@ final class BucketConversion {
     /// Gives `facts` their lease, without which each write would read the bucket twice.
     private let leases = ContainerFactsCache()
     private let movedBodies = MovedBodies()
-    /// A body is stored twice while it moves, so only a part of the bucket does at once.
+    /// A body is stored twice while it moves, so the new copies that are under way take only a share of its size.
     private let maxBytesUnderWay: Int64
     private var bytesUnderWay: Int64 = 0
     private var failuresInARow = 0
@@ -24,7 +24,8 @@ final class BucketConversion {
     private static let failingMoves = "one move after another fails"
     private static let maxFailuresInARow = 16
     private static let pageSize = 1_000
-    private static let width = 8
+    /// Bodies are hashed several at a time at almost the cost of one, and some moves are always waiting for a sync.
+    private static let width = 16
     private static let attempts = 3
     /// A record that has been skipped for so long is reported.
     private static let stallSeconds: Int64 = 600
@@ -32,7 +33,7 @@ final class BucketConversion {
     private static let (stepRows, stepBytes): (Int, Int64) = (256, 256 << 20)
     private static let saveInterval = TimeAmount.seconds(2)
     private static let pause = TimeAmount.milliseconds(5)
-    private static let shareUnderWay: Int64 = 64
+    private static let shareUnderWay: Int64 = 22
 
     private var loop: ProxyLoop { walk.loop }
 
@@ -128,9 +129,10 @@ final class BucketConversion {
     /// A record that fails is left to the next scan, unless all do.
     private func convert(_ row: TableRow) async throws(OperationError) {
         let bytes = row.storedBytes
-        while bytesUnderWay > 0, bytesUnderWay + bytes > maxBytesUnderWay { await loop.sleep(Self.pause) }
-        bytesUnderWay += bytes
-        defer { bytesUnderWay -= bytes }
+        let extra = loop.cluster.diskBytes(of: bytes, in: facts.bodyPolicy, isSmall: false)
+        while bytesUnderWay > 0, bytesUnderWay + extra > maxBytesUnderWay { await loop.sleep(Self.pause) }
+        bytesUnderWay += extra
+        defer { bytesUnderWay -= extra }
         for _ in 0..<Self.attempts {
             let facts = try await currentFacts()
             guard let target = facts.target(row.name, in: loop.cluster) else { throw OperationError(.unknownPolicy) }
