@@ -20,13 +20,21 @@ struct HealthServiceTests {
         #expect(!isProblem(timeout, formats: .release1))
     }
 
-    @Test func aNodeThatStartsOrStopsIsNone() throws {
+    @Test func aNodeThatHangsInItsStartIsOneToo() throws {
         let call = HealthService.nodeCall
         let starting = try #require(throws: (any Error).self) {
             try call.read(CallTable().response(to: call.message(.current)))
         }
-        #expect(!isProblem(starting))
-        #expect(!isProblem(Fault.ending))
+        #expect(isProblem(starting))
+    }
+
+    @Test func aNodeThatStopsIsNone() throws {
+        let (call, table) = (HealthService.nodeCall, CallTable())
+        table.serve(call) { _ in throw HealthService.stopping }
+        let stopping = try #require(throws: (any Error).self) {
+            try call.read(table.response(to: call.message(.current)))
+        }
+        #expect(!isProblem(stopping))
     }
 
     @Test func aWorkerThatHangsRaisesAnAlert() {

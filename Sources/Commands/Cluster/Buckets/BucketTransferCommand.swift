@@ -72,7 +72,7 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
 
     /// A transfer can be cancelled also after one of the owners was removed, by the name of their storage account.
     private func place(_ kind: LimitSubject.Kind, _ text: String) throws -> (account: [UInt8], bucket: [UInt8]?) {
-        do { return try LimitSubject(store: store, kind: kind, name: text).place() } catch {
+        do { return try LimitSubject(store: store, kind: kind, name: text).placeToChange() } catch {
             let parts = text.utf8.split(separator: UInt8(ascii: "/")).map { Array($0) }
             guard cancel, text.hasPrefix("AUTH_"), parts.count == (kind == .bucket ? 2 : 1) else { throw error }
             return (parts[0], parts.dropFirst().first)

@@ -22,6 +22,8 @@ package final class HealthService: Sendable {
     private static let clusterCall = NodeCall<Freshness, NodeHealth>(
         "health.cluster", timeout: Freshness.fresh.timeout(for: .cluster) + .seconds(10))
     private static let maxWaiters = 64
+    /// `Fault.ending` would reach the caller as the outage of a node that has yet to serve the call.
+    static let stopping = Fault(410, "The node is stopping.")
 
     private let health: HealthMonitor
     private let waiters = Atomic(0)
@@ -63,7 +65,7 @@ package final class HealthService: Sendable {
                 try ServiceThread(named: "health") { [self] in
                     let response = report(freshness)
                     // A node that stops removes its checks, and would seem healthy.
-                    respond(health.isStopping ? .failure(Fault.ending) : .success(response))
+                    respond(health.isStopping ? .failure(Self.stopping) : .success(response))
                     waiters.subtract(1, ordering: .relaxed)
                 }.detach()
             } catch {
@@ -100,12 +102,14 @@ package final class HealthService: Sendable {
     /// - Parameter formats: of the cluster. Until its upgrade is finished, a node may run a release without checks.
     static func finding(forSilenceOf node: String, _ error: any Error, formats: FormatLevel) -> Finding {
         let message = "\(node) has not reported on its workers and connections"
-        let isStartingOrStopping = error.isInterruption && !(error is CallClient.NoResponse)
+        let fix = "Read `journalctl -u ringfort` there, and restart the node."
         let finding: Finding =
-            if isStartingOrStopping || formats < .release1Point1 {
-                .note("check-skipped", message, fix: "It may be starting or stopping, or run version 1.0.")
+            if (error as? Fault)?.status == stopping.status || formats < .release1Point1 {
+                .note("check-skipped", message, fix: "It may be stopping, or run version 1.0.")
+            } else if error.isInterruption, !(error is CallClient.NoResponse) {
+                .problem("check-failed", message + ", and may hang in its start", fix: "Wait a few seconds. " + fix)
             } else {
-                .problem("check-failed", message, fix: "Read `journalctl -u ringfort` there, and restart the node.")
+                .problem("check-failed", message, fix: fix)
             }
         return finding.because(Finding.reason(error))
     }

@@ -70,7 +70,7 @@ struct LimitSubject {
         if kind == .user {
             return try users()[Array(name.utf8)] == nil ? id(of: name, .user) : name
         }
-        let (account, bucket) = try place()
+        let (account, bucket) = try placeToChange()
         if bucket != nil { _ = try usage() }
         let path = account + (bucket.map { [UInt8(ascii: "/")] + $0 } ?? [])
         return String(decoding: path, as: UTF8.self)
@@ -115,8 +115,19 @@ struct LimitSubject {
         }
     }
 
-    /// An account that has users in the store, or else a project's.
+    /// Like `place`, but refuses what the store needs for itself.
+    @discardableResult
+    func placeToChange() throws -> (account: [UInt8], bucket: [UInt8]?) {
+        let place = try place()
+        guard place.account != LeftSegments.account else {
+            throw CommandError("\(name) belongs to the store itself, and cannot be changed")
+        }
+        return place
+    }
+
+    /// The store's own account, one that has users in the store, or else a project's.
     private func account(_ given: String) throws -> [UInt8] {
+        if given.utf8.elementsEqual(LeftSegments.account) { return LeftSegments.account }
         let prefix = StorageAccount.resellerPrefix
         let name = given.utf8.starts(with: prefix) ? String(given.dropFirst(prefix.count)) : given
         let hasUsers = try users().accountsWithPrincipals.contains(Array(name.utf8))

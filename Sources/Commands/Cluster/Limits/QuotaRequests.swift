@@ -40,6 +40,7 @@ struct SetQuota: SubjectChange {
             throw Fault.invalid("Send size or objects: a whole number, or -1 for none.")
         }
         let subject = LimitSubject(store: node.store, kind: kind, name: name)
+        try subject.placeToChange()
         let isSet = try subject.withQuota { [size, objects] quota, loop in
             loop.future { try await quota.set(bytes: size, objects: objects) }
         }

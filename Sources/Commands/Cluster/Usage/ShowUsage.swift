@@ -19,8 +19,6 @@ struct ShowUsage: AdminRequest {
     private static let countingTimeout = TimeAmount.minutes(2)
     private static let bucketsPerProgress = 10_000
     private static let maxSuggestions = 5
-    /// It holds volumes and images, and belongs to no user or project.
-    private static let ownAccount = ".ringfort"
 
     func run(on node: AdminNode) throws -> AdminReport {
         guard bucket == nil || account == nil, bucket != "", account != "" else {
@@ -60,12 +58,7 @@ struct ShowUsage: AdminRequest {
     private func locate(_ kind: LimitSubject.Kind, _ name: String, on node: AdminNode) throws
         -> (account: [UInt8], bucket: [UInt8]?)
     {
-        let own = Array(Self.ownAccount.utf8)
-        if kind == .account, name == Self.ownAccount { return (own, nil) }
-        if kind == .bucket, name.hasPrefix(Self.ownAccount + "/") {
-            return (own, Array(name.utf8.dropFirst(own.count + 1)))
-        }
-        return try LimitSubject(store: node.store, kind: kind, name: name).place()
+        try LimitSubject(store: node.store, kind: kind, name: name).place()
     }
 
     private func measure(bucket given: String, on node: AdminNode, _ proxy: DetachedProxy) throws -> UsageReport {

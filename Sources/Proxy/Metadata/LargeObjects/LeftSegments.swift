@@ -6,7 +6,7 @@ import StorageWire
 /// newer than it stays: the names may be used again. The large object goes after that, so that no segment is forgotten when something comes between.
 package enum LeftSegments {
     /// No user has such an account.
-    static let account = Array(".ringfort".utf8)
+    package static let account = Array(".ringfort".utf8)
     static let container = Array("left-segments".utf8)
     private static let owner = Array("Account".utf8)
 
