@@ -131,8 +131,8 @@ struct ForkCommand: SnapshotSubcommand {
     static let configuration = CommandConfiguration(
         commandName: "fork", abstract: "Create a writable copy of a bucket at once, without copying its objects.",
         discussion: """
-            Segments of Swift's large objects that are in another container stay shared. A client that deletes them \
-            with the object of one bucket also destroys the object of the other.
+            It also forks BUCKET_segments, where Swift clients keep the segments of large objects. Segments in \
+            other containers stay shared.
 
             Example: ringfort bucket fork warehouse experiment --snapshot monday
             """)

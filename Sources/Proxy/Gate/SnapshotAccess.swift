@@ -75,9 +75,12 @@ extension ContainerFacts {
 
     /// Where a segment or a symlink's target is that an object of this bucket names.
     ///
-    /// In a snapshot, the live bucket means the snapshot.
+    /// In a snapshot, the live bucket means the snapshot, and so does a container of segments that it includes.
     func place(of name: ObjectName) -> ObjectName {
-        guard name.account == head.account, name.container == head.container else { return name }
-        return ObjectName(account: name.account, container: address, object: name.object)
+        guard let view, name.account == head.account,
+            let number = view.number(in: name.container, of: head.container)
+        else { return name }
+        let container = SnapshotName.join(name.container, number: number)
+        return ObjectName(account: name.account, container: container, object: name.object)
     }
 }

@@ -51,11 +51,11 @@ class SnapshotCommandTests(CommandTestCase):
         self.bucket.delete_object(Key="a/2")
         return self.objects()
 
-    def test_fork_warns_of_shared_segments(self):
+    def test_fork_takes_the_segments_along(self):
         self.assertNotIn(b"segments", self.command("bucket", "fork", self.name, f"{self.name}-f").stderr)
         self.assertEqual(self.store.client()("PUT", f"/{self.name}_segments").status, 201)
-        warning = self.command("bucket", "fork", self.name, f"{self.name}-g").stderr.decode()
-        self.assertIn(f"does not include {self.name}_segments", warning)
+        self.assertNotIn(b"segments", self.command("bucket", "fork", self.name, f"{self.name}-g").stderr)
+        self.assertEqual(self.store.client()("HEAD", f"/{self.name}-g_segments").status, 204)
 
     def test_read_compare_and_fork(self):
         self.take_and_damage()

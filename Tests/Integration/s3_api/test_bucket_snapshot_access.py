@@ -139,7 +139,7 @@ class RequestTests(SnapshotTestCase):
         self.client("PUT", f"{self.container}/dynamic", b"", {"X-Object-Manifest": f"{self.name}/part/"})
         self.client("PUT", f"{self.container}/link", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
         self.client("PUT", f"{self.container}_segments")
-        self.assertEqual(self.send("PUT", "name=one")["notIncluded"], [f"{self.name}_segments"])
+        self.assertEqual(self.send("PUT", "name=one")["notIncluded"], [])
         fork = self.fork()
         self.put("part/1", b"newer")
         for bucket in (f"{self.name}--at-one", fork.name):
@@ -153,7 +153,8 @@ class RequestTests(SnapshotTestCase):
         self.client("DELETE", f"/{fork.name}/static?multipart-manifest=delete")
         self.assertEqual(self.get("part/1"), b"newer")
 
-    def test_a_client_that_deletes_segments_in_a_fork_leaves_its_parent_whole(self):
+    def swift_client(self):
+        """Returns a function that runs `swift`, and its directory."""
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
         def swift(*words):
@@ -161,6 +162,53 @@ class RequestTests(SnapshotTestCase):
             done = run_swift(words, {"OS_STORAGE_URL": url, "OS_AUTH_TOKEN": self.client.token}, work)
             self.assertEqual((done.returncode, done.stderr), (0, ""), words)
 
+        return swift, work
+
+    def test_the_default_segments_are_part_of_snapshots_and_forks(self):
+        swift, work = self.swift_client()
+        segments, kinds = f"{self.name}_segments", ("slo", "dlo")
+
+        def bodies(bucket):
+            return [self.client("GET", f"/{bucket}/{kind}").body for kind in kinds]
+
+        for kind in kinds:
+            (work / kind).write_bytes(b"old segments")
+            swift("upload", self.name, kind, "-S", "5", f"--use-{kind}")
+        old, snapshot = [b"old segments"] * 2, self.take().name
+        forks = [self.fork("named", snapshot="one").name, self.fork("now").name]
+        forks.append(self.fork("deep", of=forks[1]).name)
+        swift("delete", self.name, *kinds)
+        self.assertEqual(self.client.names(f"/{segments}"), [])
+        swift("delete", forks[1])
+        self.assertEqual(self.client.names(f"/{forks[1]}_segments"), [])
+        self.assertEqual([bodies(bucket) for bucket in (snapshot, forks[0], forks[2])], [old] * 3)
+        self.assertRefused("OperationAborted", self.fork, suffix="now")
+
+        (part,) = self.send("GET", bucket=segments)["snapshots"]
+        self.assertIn("is deleted with that", self.send("DELETE", f"name={part['name']}", 409, bucket=segments))
+        self.assertEqual(self.client("DELETE", f"/{segments}").status, 409)
+        page = self.send("POST", "name=one", subresource="snapshot-restore")
+        self.assertEqual((page["failed"], page.get("next"), bodies(self.name)), ([], None, old))
+
+        swift("delete", self.name, *kinds)
+        for name in self.names():
+            self.send("DELETE", f"name={name}", 204)
+        self.s3.delete_bucket(Bucket=self.name)
+        for _ in range(2):
+            run_workers(self.store, "bucket-fill")
+            run_workers(self.store, "snapshots")
+        for name in (segments, f"{forks[1]}_segments"):
+            self.assertEqual(self.client("DELETE", f"/{name}").status, 204)
+        for _ in range(2):
+            run_workers(self.store, "bucket-fill")
+            run_workers(self.store, "snapshots")
+        for fork in (forks[0], forks[2]):
+            self.assertIsNone(self.send("GET", bucket=f"{fork}_segments")["base"])
+            self.assertEqual(bodies(fork), old)
+            ringfort_json("verify", f"AUTH_{self.account}/{fork}", "--data", self.store.data)
+
+    def test_a_client_that_deletes_segments_in_a_fork_leaves_its_parent_whole(self):
+        swift, work = self.swift_client()
         kinds = {f"{kind}-{fate}": f"--use-{kind}" for kind in ("slo", "dlo") for fate in ("deleted", "replaced")}
         for name, option in kinds.items():
             (work / name).write_bytes(b"old segments")

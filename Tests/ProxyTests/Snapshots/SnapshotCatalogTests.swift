@@ -23,6 +23,7 @@ import Testing
             new.name = String(repeating: "n", count: SnapshotName.maxLength)
             new.lockedUntil = 7
             new.isReleased = isForked
+            new.segments = [isForked ? .plus : .underscore: catalog.epoch]
             if isForked { new.forks = [Snapshot.Fork(container: Array(repeating: 97, count: 63), time: new.time)] }
             catalog.snapshots.append(new)
             catalog.epoch += 1

@@ -34,13 +34,16 @@ extension Verification {
 
     func locate(_ name: ObjectName, in view: View) throws -> Location {
         var (name, snapshot) = (name, view.snapshot)
-        if name.account == view.owner.account,
-            try bucketHead(name.account, view.owner.container)?.ancestors.contains(name.container) == true
-        {
-            name.container = view.owner.container
+        let bucket = view.owner.container
+        if name.account == view.owner.account {
+            let own = [bucket] + [SegmentContainer.split(name.container)?.kind.name(of: bucket)].compactMap(\.self)
+            let fork = try own.first { try bucketHead(name.account, $0)?.ancestors.contains(name.container) == true }
+            name.container = fork ?? name.container
         }
-        guard snapshot == nil || name.account == view.owner.account && name.container == view.owner.container else {
-            return .outside
+        if let number = snapshot {
+            let seen = try bucketHead(view.owner.account, bucket)?.snapshots.snapshot(number: number)
+            snapshot = seen?.number(in: name.container, of: bucket)
+            guard snapshot != nil, name.account == view.owner.account else { return .outside }
         }
         for _ in 0...BucketBase.maxDepth {
             let base = try bucketHead(name.account, name.container)?.base

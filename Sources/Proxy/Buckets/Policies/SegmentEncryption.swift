@@ -6,10 +6,8 @@ package import StorageWire
 /// Clients upload segments before the manifest, so only a container's name can tell whose segments it holds.
 /// `B_segments` and `B+segments` inherit the default of `B`. A manifest is refused if other segments are less protected.
 package enum SegmentEncryption {
-    private static let suffixes: [StaticString] = ["_segments", "+segments"]
-
     /// The containers that inherit a bucket's default.
-    static func containers(of bucket: [UInt8]) -> [[UInt8]] { suffixes.map { bucket + "\($0)".utf8 } }
+    static func containers(of bucket: [UInt8]) -> [[UInt8]] { SegmentContainer.allCases.map { $0.name(of: bucket) } }
 
     /// Whether a container is the bucket itself, or inherits its default.
     package static func hasDefault(of bucket: [UInt8], _ container: [UInt8]) -> Bool {
@@ -17,12 +15,7 @@ package enum SegmentEncryption {
     }
 
     /// The bucket whose default a container inherits.
-    static func bucket(of container: [UInt8]) -> [UInt8]? {
-        let suffix = suffixes.first {
-            container.count > $0.utf8CodeUnitCount && container.suffix($0.utf8CodeUnitCount).equals($0)
-        }
-        return suffix.map { Array(container.dropLast($0.utf8CodeUnitCount)) }
-    }
+    static func bucket(of container: [UInt8]) -> [UInt8]? { SegmentContainer.split(container)?.bucket }
 
     /// Finds how new objects of a container are encrypted: by its own default, or by a stronger one that it inherits.
     static func findDefault(of container: TableTarget, own: Encryption?, _ loop: ProxyLoop)

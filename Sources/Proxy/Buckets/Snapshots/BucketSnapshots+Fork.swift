@@ -8,6 +8,8 @@ extension BucketSnapshots {
         let name: String
         let base: BucketBase.Parent
         let note: Snapshot.Fork
+        /// The snapshots from which the containers of segments are to be forked.
+        let segments: SegmentSnapshots.Numbers
         /// What the fork is to be created with.
         let items: [ObjectHead.Header]
     }
@@ -33,9 +35,10 @@ extension BucketSnapshots {
         while case let highest = try await self.fence(fork, at: epoch), highest > epoch { epoch = highest }
         let base = BucketBase.Parent(
             account: parent.account, container: parent.container, generation: parent.generation,
-            number: snapshot.number, time: snapshot.time, depth: depth)
+            number: snapshot.number, time: snapshot.time, depth: depth,
+            segments: SegmentContainer.allCases.filter { snapshot.segments[$0] != nil })
         let items = [BucketBase.snapshot(base).header, SnapshotCatalog(epoch: epoch).header]
-        return PreparedFork(name: snapshot.name, base: base, note: note, items: items)
+        return PreparedFork(name: snapshot.name, base: base, note: note, segments: snapshot.segments, items: items)
     }
 
     /// Fails if the creation took so long that a worker may take the note for stale.

@@ -1,6 +1,6 @@
 import Daemon
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// The cut: devices first refuse writes of the present epoch, and only then does the next epoch begin.
 extension BucketSnapshots {
@@ -47,10 +47,22 @@ extension BucketSnapshots {
 
     /// - Parameter complete: names the snapshot, or refuses it. It is tried before writers have to wait.
     func cut(_ origin: Snapshot.Origin, _ complete: Completion) async throws(OperationError) -> Snapshot {
+        let segments = segments
+        let result = await Result(awaiting: { () async throws(OperationError) -> Snapshot in
+            try await cut(origin, segments, complete)
+        })
+        await segments.releaseUnused()
+        return try result.get()
+    }
+
+    private func cut(_ origin: Snapshot.Origin, _ segments: SegmentSnapshots, _ complete: Completion)
+        async throws(OperationError) -> Snapshot
+    {
         for attempt in 0..<Self.maxCuts {
             let state = try await BucketClosure(loop, table).awaitEnd()
             guard state.isLive, let head = state.head, !head.isRetired else { throw OperationError(.notFound) }
             try await requireSupport(head, origin)
+            try await segments.prepare(for: origin)
             func adding(to catalog: SnapshotCatalog) throws(OperationError) -> SnapshotCatalog {
                 var catalog = catalog
                 let previous = Timestamp(ticks: (catalog.snapshots.last?.time.ticks ?? 0) + 1)
@@ -64,9 +76,9 @@ extension BucketSnapshots {
                 catalog.epoch += 1
                 return catalog
             }
-            _ = try adding(to: head.snapshots)
+            let lock = try adding(to: head.snapshots).snapshots.last?.lockedUntil
             let isFirst = attempt == 0 && head.snapshots.snapshots.isEmpty
-            if let snapshot = try await close(epoch: head.snapshots.epoch, of: head, isFirst: isFirst, adding) {
+            if let snapshot = try await close(head, isFirst: isFirst, segments, lockedUntil: lock, adding) {
                 return snapshot
             }
             await loop.sleep(.milliseconds(Int64(1 + loop.timestamps.next().ticks % 50)))
@@ -78,15 +90,22 @@ extension BucketSnapshots {
     ///
     /// - Parameter isFirst: whether a proxy may not know yet that the bucket has epochs.
     private func close(
-        epoch: UInt64, of bucket: TableHead, isFirst: Bool,
+        _ bucket: TableHead, isFirst: Bool, _ segments: SegmentSnapshots, lockedUntil: Int64?,
         _ adding: (SnapshotCatalog) throws(OperationError) -> SnapshotCatalog
     ) async throws(OperationError) -> Snapshot? {
-        let (fence, isOnAll) = try await FenceRaise(loop: loop).run(table.hash, epoch + 1)
+        let epoch = bucket.snapshots.epoch
+        let (fence, isOnAll) = try await FenceRaise(loop: loop, isHurried: callerWaitsForLeases).run(
+            table.hash, epoch + 1)
         if isFirst, !isOnAll || loop.cluster.hasProxiesWithoutDevices {
             // A proxy that has missed `upgrade finish` stamps its writes only once it knows of an epoch.
             try await raiseEpoch(to: fence)
             await loop.outlastLeases()
             return nil
+        }
+        let numbers: SegmentSnapshots.Numbers
+        do { numbers = try await segments.take(lockedUntil: lockedUntil, waitsForLeases: !isOnAll) } catch {
+            _ = try? await raiseEpoch(to: fence)
+            throw error
         }
         var proposed: [Timestamp] = []
         var refusal: OperationError?
@@ -96,6 +115,7 @@ extension BucketSnapshots {
             if catalog.epoch == epoch, fence == epoch + 1 {
                 do throws(OperationError) {
                     catalog = try adding(catalog)
+                    catalog.snapshots[catalog.snapshots.count - 1].segments = numbers
                     proposed += catalog.snapshots.suffix(1).map(\.time)
                 } catch {
                     refusal = error
@@ -104,11 +124,12 @@ extension BucketSnapshots {
             catalog.epoch = max(catalog.epoch, fence)
         }
         guard let snapshot = decided.snapshot(number: epoch), proposed.contains(snapshot.time) else {
+            segments.abandon()
             try refusal.check()
             return nil
         }
         // A device without the fence would take the write of a proxy that still knows the old epoch.
-        if !isOnAll { await loop.outlastLeases() }
+        if !isOnAll, !callerWaitsForLeases { await loop.outlastLeases() }
         // A deletion that has closed the bucket meanwhile may not have seen the snapshot.
         let state = try await BucketClosure(loop, table).awaitEnd()
         guard state.isLive, state.head?.generation == bucket.generation, state.head?.isRetired == false else {
@@ -141,7 +162,7 @@ extension BucketSnapshots {
                 .conflict,
                 "The bucket is being filled from a store that can change. Take snapshots and forks after that.")
         }
-        guard origin != .restore, !head.snapshots.snapshots.isEmpty else { return }
+        guard origin != .restore, origin != .segments, !head.snapshots.snapshots.isEmpty else { return }
         let account = try await loop.replicas.read(TableTarget(cluster: loop.cluster, account: head.account))
         try SnapshotSpace.refusal(of: head, account: account.head).check()
     }
@@ -152,10 +173,15 @@ extension ContainerFacts {
         cluster.formats >= .release1Point1 && !cluster.isEventual(head.policy)
     }
 
-    /// The containers that may have segments or old versions of its objects, which its snapshots do not include.
+    /// The containers that may have segments or old versions of its objects.
     package var relatedContainers: [[UInt8]] {
         let segments = SegmentEncryption.containers(of: head.container)
         if case .archived(let name, _) = versioning { return segments + [name] }
         return segments
+    }
+
+    /// Whether its new snapshots include one of the `relatedContainers`.
+    package func snapshotsInclude(_ other: TableHead, in cluster: Cluster) -> Bool {
+        SegmentContainer.split(other.container)?.bucket == head.container && other.joinsSnapshots(in: cluster)
     }
 }

@@ -12,6 +12,8 @@ package struct BucketSnapshots {
     var counted: TableState?
     /// Whether whoever takes a snapshot may also delete them.
     var mayDelete = true
+    /// For a cut within another, whose fence a device has missed. That one outlasts the proxies' leases for both.
+    var callerWaitsForLeases = false
 
     package static let missing = OperationError(.notFound, "The bucket has no such snapshot.")
 
@@ -35,12 +37,14 @@ package struct BucketSnapshots {
             catalog.snapshots[index].lockedUntil = until
         }
         guard let snapshot = catalog.snapshot(addressedAs: name) else { throw Self.missing }
+        try await segments.amend(snapshot.segments) { $0.lockedUntil = max($0.lockedUntil ?? 0, until) }
         return snapshot
     }
 
     /// Hides a snapshot. Workers then fill its forks, and free what only it has held.
     package func delete(_ name: String) async throws(OperationError) {
         var number: UInt64?
+        try await SegmentOwner(loop: loop, table: table).requireUnused(name)
         try await amend { catalog, _ in
             // An earlier attempt may have succeeded, and the name may be another snapshot's by now.
             guard let index = catalog.index(of: number.map { "-\($0)" } ?? name) else {
@@ -81,8 +85,14 @@ package struct BucketSnapshots {
     package func amendWithItems(_ change: (inout SnapshotCatalog, TableHead) throws -> [ObjectHead.Header])
         async throws(OperationError) -> SnapshotCatalog
     {
-        let decided = try await decide(change)
+        var isInTransfer = false
+        let decided = try await decide { catalog, head in
+            isInTransfer = TransferMark(of: head) != nil
+            return try change(&catalog, head)
+        }
         guard decided.isUnsettled || decided.isRetired else { return decided }
+        // The segments may follow a transferred bucket to its new account.
+        for snapshot in decided.unused where !isInTransfer { await segments.release(snapshot.segments) }
         // If this fails, the next amendment does it.
         let settled = try? await decide { catalog, head in
             catalog.settle(after: decided)
@@ -153,7 +163,7 @@ extension SnapshotCatalog {
     func requireRoom(for origin: Snapshot.Origin, mayDelete: Bool = true) throws(OperationError) {
         let count: Int
         switch origin {
-        case .restore: return
+        case .restore, .segments: return
         case .fork:
             guard snapshots.reduce(0, { $0 + $1.forks.count }) >= Self.maxForks else { return }
             throw OperationError(.conflict, "A bucket has at most \(Self.maxForks) forks. Delete one first.")

@@ -30,7 +30,12 @@ extension BucketPermit {
         _ snapshot: Snapshot, _ selection: SnapshotDiff.Selection, keepsNew: Bool, undoName: String?,
         from position: SnapshotRestore.Position
     ) async throws -> SnapshotRestore.Page {
-        defer { request.gateway.facts.remove(table.hash) }
+        var changed = [table.hash]
+        defer { changed.forEach(request.gateway.facts.remove) }
+        for container in snapshot.segments.keys.map({ $0.name(of: name) }) {
+            guard try await request.gate.container(container, in: account) != nil else { continue }
+            changed.append(try await request.gate.permit(.restoreSnapshot, onBucket: container, in: account).table.hash)
+        }
         return try await SnapshotRestore(
             loop: loop, table: table, source: snapshot, selection: selection, keepsNew: keepsNew, undoName: undoName
         ).page(from: position)

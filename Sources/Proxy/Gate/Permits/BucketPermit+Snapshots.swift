@@ -104,19 +104,61 @@ extension BucketPermit {
         let origin = try await parent.readHead()
         let settings = try ForkSettings.items(of: origin, fork: name)
         defer { request.gateway.facts.remove(parent.table.hash) }
+        try await checkSegmentForks(
+            of: parent, snapshot.map { origin.snapshots.snapshot(addressedAs: $0)?.segments ?? [:] })
         let fork = try await parent.countedSnapshots().prepareFork(table, of: origin, snapshot: snapshot)
         let state = try await readState()
         guard !state.isLive else { return false }
+        try await forkSegments(of: parent, fork)
         try await create(policy: origin.policy, metadata: metadata + settings + fork.items, after: state)
         request.auditedChanges = "fork-of=\(String(decoding: parent.name, as: UTF8.self)),snapshot=\(fork.name)"
         try await parent.snapshots.confirm(fork)
         return try await readHead().base?.parent == fork.base
     }
 
+    /// Refuses a fork before it has left anything behind.
+    ///
+    /// - Parameter numbers: those of its snapshot; `nil` if that is yet to be taken.
+    private func checkSegmentForks(of parent: BucketPermit, _ numbers: SegmentSnapshots.Numbers?) async throws {
+        for kind in SegmentContainer.allCases {
+            guard let segments = try await request.gate.lookup.readContainer(kind.name(of: parent.name), in: account),
+                numbers.map({ $0[kind] != nil }) ?? segments.head.joinsSnapshots(in: loop.cluster)
+            else { continue }
+            let (_, fork) = try await permitsToFork(kind, of: parent)
+            guard try await !fork.readState().isLive else { throw fork.takenForSegments }
+        }
+    }
+
+    /// They come first, so that the fork is whole as soon as it exists.
+    private func forkSegments(of parent: BucketPermit, _ prepared: BucketSnapshots.PreparedFork) async throws {
+        for kind in SegmentContainer.allCases {
+            guard let number = prepared.segments[kind] else { continue }
+            let (source, fork) = try await permitsToFork(kind, of: parent)
+            guard try await fork.createFork(of: source, snapshot: "-\(number)", metadata: []) else {
+                throw fork.takenForSegments
+            }
+        }
+        // Like the parent's, they exist only for the fork, and must not keep their container from being deleted.
+        if prepared.name.isEmpty { try await parent.snapshots.segments.amend(prepared.segments) { $0.origin = .fork } }
+    }
+
+    private func permitsToFork(_ kind: SegmentContainer, of parent: BucketPermit) async throws -> (
+        source: BucketPermit, fork: BucketPermit
+    ) {
+        let source = try await request.gate.permit(.forkBucket, onBucket: kind.name(of: parent.name), in: account)
+        return (source, try await request.gate.permit(.createBucket, onBucket: kind.name(of: name), in: account))
+    }
+
+    private var takenForSegments: OperationError {
+        let name = String(decoding: name, as: UTF8.self)
+        return OperationError(
+            .conflict, "The fork needs the name \(name) for its segments. Delete that container first.")
+    }
+
     /// Where the symlinks on a page of a fork's listing lead, by their rows' names. An inherited one's row names the
     /// ancestor, and only its record says that it is inherited.
     package func inheritedLinks(among rows: [TableRow], of head: TableHead) async throws -> [[UInt8]: ObjectKind.Link] {
-        let ancestors = head.ancestors
+        let ancestors = head.ancestors.flatMap { [$0] + SegmentEncryption.containers(of: $0) }
         let candidates = rows.filter { row in
             row.storedType?.link.map { ancestors.contains($0.target(from: account).container) } ?? false
         }

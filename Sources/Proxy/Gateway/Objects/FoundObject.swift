@@ -126,7 +126,7 @@ package struct FoundObject {
         // Clients delete the segments that they find in it, which must not be those of a fork's parent.
         guard options.isRaw || options.wantsManifest && options.readsBody && head.hasInheritedLinks else { return }
         var manifest = Array(try await readManifest().readableBytesView)
-        if head.hasInheritedLinks { manifest = SharedSegments.shown(manifest, in: head.container) }
+        if head.hasInheritedLinks { manifest = SharedSegments.shown(manifest, of: head) }
         guard let text = options.isRaw ? StaticManifest.clientForm(of: manifest) : manifest else {
             throw Self.damagedManifest
         }

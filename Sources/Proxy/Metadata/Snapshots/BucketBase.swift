@@ -22,6 +22,8 @@ package enum BucketBase: Equatable, Sendable {
         package var time: Timestamp
         /// How many bases were below the fork at its creation: 1 if the parent had none.
         package var depth: UInt8
+        /// The parent's containers of segments that were forked with it.
+        package var segments: [SegmentContainer] = []
     }
 
     package static let item = Array("s3-base".utf8)
@@ -42,7 +44,8 @@ package enum BucketBase: Equatable, Sendable {
             buffer.writeInteger(UInt8(1))
             buffer.writeShortBytes(parent.account)
             buffer.writeShortBytes(parent.container)
-            buffer.writeMultipleIntegers(parent.generation.rawValue, parent.number, parent.time.rawValue, parent.depth)
+            let flags = parent.segments.reduce(parent.depth) { $0 | $1.bit << 4 }
+            buffer.writeMultipleIntegers(parent.generation.rawValue, parent.number, parent.time.rawValue, flags)
         case .foreign(let id):
             buffer.writeInteger(UInt8(2))
             buffer.writeShortBytes(id.utf8)
@@ -55,11 +58,14 @@ package enum BucketBase: Equatable, Sendable {
         var reader = WireReader(ByteBuffer(bytes: stored))
         switch try reader.integer(UInt8.self) {
         case 1:
-            self = .snapshot(
-                Parent(
-                    account: try reader.shortBytes(), container: try reader.shortBytes(),
-                    generation: Timestamp(rawValue: try reader.integer()), number: try reader.integer(),
-                    time: Timestamp(rawValue: try reader.integer()), depth: try reader.integer()))
+            var parent = Parent(
+                account: try reader.shortBytes(), container: try reader.shortBytes(),
+                generation: Timestamp(rawValue: try reader.integer()), number: try reader.integer(),
+                time: Timestamp(rawValue: try reader.integer()), depth: 0)
+            let flags: UInt8 = try reader.integer()
+            parent.depth = flags & 15
+            parent.segments = SegmentContainer.allCases.filter { flags & ($0.bit << 4) != 0 }
+            self = .snapshot(parent)
         case 2: self = .foreign(String(decoding: try reader.shortBytes(), as: UTF8.self))
         case 3: self = .filled
         default: throw .malformed("kind of base")

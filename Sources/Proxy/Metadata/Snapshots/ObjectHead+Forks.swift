@@ -9,20 +9,25 @@ extension ObjectHead {
     ]
 
     /// The head of a snapshot's record, as that of a fork. What had expired at the snapshot's time stays expired.
-    func forked(into fork: ObjectTarget, at time: Timestamp) -> ObjectHead {
+    func forked(into fork: ObjectTarget, of parent: BucketBase.Parent) -> ObjectHead {
         var head = moved(to: fork)
         head.headers.removeAll { Self.notInherited.contains($0.name) }
-        if deleteAt > time.seconds { head.deleteAt = 0 }
+        if deleteAt > parent.time.seconds { head.deleteAt = 0 }
+        let moves =
+            [(container, fork.container)]
+            + parent.segments.map { ($0.name(of: container), $0.name(of: fork.container)) }
+        func forked(_ name: [UInt8]) -> [UInt8]? { moves.first { $0.0 == name }?.1 }
         if let path = dynamicManifest.map({ PercentEncoding.decoded($0) }), link == nil, !isStaticManifest {
             let segments = Array(path.prefix { $0 != Self.slash })
             // A pair that changes nothing notes that they are shared; see `SharedSegments`.
-            guard segments == container else { return head.with(Self.renamedItem, segments + [Self.slash] + segments) }
-            let moved = fork.container + path.dropFirst(container.count)
+            guard let own = forked(segments) else {
+                return head.with(Self.renamedItem, segments + [Self.slash] + segments)
+            }
+            let moved = own + path.dropFirst(segments.count)
             head = head.with(ObjectMetadata.manifest, PercentEncoding.encoded(moved))
         }
         guard link != nil || isStaticManifest && upload == nil else { return head }
-        let pairs =
-            renamed.map { [$0.old, $0.new == container ? fork.container : $0.new] } + [[container, fork.container]]
+        let pairs = renamed.map { [$0.old, forked($0.new) ?? $0.new] } + moves.map { [$0.0, $0.1] }
         let names = pairs.prefix(Self.maxRenamed).flatMap { $0 }
         return head.with(Self.renamedItem, Array(names.joined(separator: [Self.slash])))
     }
@@ -57,6 +62,12 @@ extension ObjectHead {
             return name
         }
         return ObjectName(account: account, container: pair.new, object: name.object)
+    }
+
+    /// Of an inherited static manifest: whether its segments in a container are also those of the parent.
+    package func sharesSegments(in name: [UInt8]) -> Bool {
+        guard hasInheritedLinks, name != container else { return false }
+        return SegmentContainer.split(name)?.bucket != container || !renamed.contains { $0.new == name }
     }
 
     /// Its symlink as clients are to see it.

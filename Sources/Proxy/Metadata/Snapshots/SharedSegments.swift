@@ -1,4 +1,6 @@
-/// The name under which a fork shows the container of an inherited large object's segments, unless that is the fork.
+import StorageWire
+
+/// The name under which a fork shows the container of an inherited large object's segments, unless that was forked too.
 ///
 /// Swift clients delete the segments that they find in a manifest, and the parent still needs these. Through the alias
 /// they can be read, and their deletion does nothing.
@@ -21,9 +23,9 @@ package enum SharedSegments {
         return container(ofAlias: alias).map { $0 + prefix.dropFirst(alias.count) } ?? prefix
     }
 
-    /// A static manifest with aliases for all containers but its own.
-    static func shown(_ manifest: [UInt8], in own: [UInt8]) -> [UInt8] {
-        let others = Set(LeftSegments.objects(in: manifest)?.map(\.container) ?? []).subtracting([own])
+    /// A static manifest with aliases for the containers that it shares.
+    static func shown(_ manifest: [UInt8], of head: ObjectHead) -> [UInt8] {
+        let others = Set(LeftSegments.objects(in: manifest)?.map(\.container) ?? []).filter(head.sharesSegments)
         return others.reduce(manifest) { StaticManifest.moving($0, from: $1, to: alias(of: $1)) }
     }
 }

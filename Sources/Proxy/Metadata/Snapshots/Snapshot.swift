@@ -11,6 +11,8 @@ package struct Snapshot: Equatable, Sendable {
         case restore
         /// The creation of a fork. Clients do not see it, and it goes with that fork.
         case fork
+        /// A snapshot of the bucket whose `SegmentContainer` this is. It goes with that snapshot.
+        case segments
     }
 
     /// A bucket of the same account that has this snapshot as its base.
@@ -33,6 +35,8 @@ package struct Snapshot: Equatable, Sendable {
     package var objects: Int64 = 0
     package var bytes: Int64 = 0
     package var forks: [Fork] = []
+    /// The numbers of the snapshots that have its segments.
+    package var segments: [SegmentContainer: UInt64] = [:]
 
     /// Its `bytes` if the bucket was being filled from outside the store. `objects` may then be too low.
     package static let unknownBytes: Int64 = -1
@@ -46,6 +50,11 @@ package struct Snapshot: Equatable, Sendable {
 
     /// Whether clients can read, restore and delete it.
     package var isVisible: Bool { !isReleased && origin != .fork }
+
+    /// The number of its part in a container of its bucket's account; `nil` if it does not include that.
+    package func number(in container: [UInt8], of bucket: [UInt8]) -> UInt64? {
+        container == bucket ? number : segments.first { $0.key.name(of: bucket) == container }?.value
+    }
 
     /// - Parameter now: `TimestampSource.trustedSeconds`.
     package func isLocked(at now: Int64) -> Bool { lockedUntil.map { now < $0 } ?? false }

@@ -46,15 +46,17 @@ package struct SnapshotCatalog: Equatable, Sendable {
     ///
     /// Writers may read a catalog that only a minority has, and that loses in the end. So no other change sees less.
     mutating func settle(after decided: SnapshotCatalog) {
-        let unused = decided.snapshots.filter { !$0.isVisible && $0.forks.isEmpty }.map(\.number)
+        let unused = decided.unused.map(\.number)
         snapshots.removeAll { unused.contains($0.number) }
         settledEpoch = max(settledEpoch, decided.epoch)
     }
 
+    /// The snapshots that `settle` forgets.
+    var unused: [Snapshot] { snapshots.filter { !$0.isVisible && $0.forks.isEmpty } }
+
     /// Whether `settle` would make it see less.
     var isUnsettled: Bool {
-        snapshots.contains { !$0.isVisible && $0.forks.isEmpty }
-            || settledEpoch + UInt64(snapshots.count { $0.number >= settledEpoch }) < epoch
+        !unused.isEmpty || settledEpoch + UInt64(snapshots.count { $0.number >= settledEpoch }) < epoch
     }
 
     /// Notes that a bucket no longer has any of these snapshots as its base.
@@ -99,11 +101,14 @@ extension SnapshotCatalog {
 extension Snapshot {
     fileprivate func encode(into buffer: inout ByteBuffer) {
         buffer.writeShortBytes(name.utf8)
-        buffer.writeMultipleIntegers(number, time.rawValue, lockedUntil ?? 0, objects, bytes, UInt8(isReleased ? 1 : 0))
+        let flags = segments.keys.reduce(UInt8(isReleased ? 1 : 0)) { $0 | $1.bit << 1 }
+        buffer.writeMultipleIntegers(number, time.rawValue, lockedUntil ?? 0, objects, bytes, flags)
+        for number in SegmentContainer.allCases.compactMap({ segments[$0] }) { buffer.writeInteger(number) }
         switch origin {
         case .user: buffer.writeInteger(UInt8(0))
         case .restore: buffer.writeInteger(UInt8(1))
         case .fork: buffer.writeInteger(UInt8(2))
+        case .segments: buffer.writeInteger(UInt8(4))
         case .schedule(let id):
             buffer.writeInteger(UInt8(3))
             buffer.writeShortBytes(id.utf8)
@@ -123,12 +128,18 @@ extension Snapshot {
         lockedUntil = lock == 0 ? nil : lock
         objects = try reader.integer()
         bytes = try reader.integer()
-        isReleased = try reader.flag()
+        let flags: UInt8 = try reader.integer()
+        guard flags >> (SegmentContainer.allCases.count + 1) == 0 else { throw .malformed("snapshot flags") }
+        isReleased = flags & 1 != 0
+        for kind in SegmentContainer.allCases where flags & (kind.bit << 1) != 0 {
+            segments[kind] = try reader.integer(UInt64.self)
+        }
         switch try reader.integer(UInt8.self) {
         case 0: origin = .user
         case 1: origin = .restore
         case 2: origin = .fork
         case 3: origin = .schedule(String(decoding: try reader.shortBytes(), as: UTF8.self))
+        case 4: origin = .segments
         default: throw .malformed("snapshot origin")
         }
         for _ in 0..<(try reader.integer(UInt16.self)) {

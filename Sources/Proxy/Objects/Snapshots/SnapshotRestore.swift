@@ -2,7 +2,8 @@ import Daemon
 import NIOCore
 import StorageWire
 
-/// Brings keys of a bucket back to what a snapshot has, one page at a time: first their versions, then the keys.
+/// Brings keys of a bucket back to what a snapshot has, one page at a time: their segments, their versions, and
+/// then the keys.
 ///
 /// Before its first change it takes a snapshot, and it replaces only what that has. So it can be undone, and repeated.
 package struct SnapshotRestore {
@@ -10,6 +11,8 @@ package struct SnapshotRestore {
     package struct Position {
         /// The number of the snapshot that undoes the restore, once there is one.
         var undo: UInt64?
+        /// `nil` once the bucket itself has its turn.
+        var segments: SegmentContainer? = .underscore
         /// The last stored name that is done.
         var marker: [UInt8] = []
 
@@ -17,14 +20,23 @@ package struct SnapshotRestore {
 
         /// `nil` for bytes that are no `token`.
         package init?(token: [UInt8]) {
-            guard let end = token.firstIndex(of: UInt8(ascii: ":")), end == 0 || token[..<end].decimal != nil else {
-                return nil
-            }
-            undo = token[..<end].decimal
-            marker = Array(token[(end + 1)...])
+            let fields = token.split(separator: UInt8(ascii: ":"), maxSplits: 2, omittingEmptySubsequences: false)
+            guard fields.count == 3 else { return nil }
+            undo = fields[0].decimal
+            segments = fields[1].decimal.flatMap { SegmentContainer(rawValue: UInt8(clamping: $0)) }
+            marker = Array(fields[2])
+            guard self.token == token else { return nil }
         }
 
-        package var token: [UInt8] { Array("\(undo.map { String($0) } ?? ""):".utf8) + marker }
+        fileprivate init(undo: UInt64?, segments: SegmentContainer? = nil, marker: [UInt8]) {
+            self.undo = undo
+            self.segments = segments
+            self.marker = marker
+        }
+
+        package var token: [UInt8] {
+            Array("\(undo.map { String($0) } ?? ""):\(segments.map { String($0.rawValue) } ?? ""):".utf8) + marker
+        }
     }
 
     /// What one page has done.
@@ -49,6 +61,8 @@ package struct SnapshotRestore {
     let keepsNew: Bool
     /// The client's name for the snapshot that undoes the restore, by which a repeated request finds it again.
     let undoName: String?
+    /// For a container of segments: takes the undoing snapshot of its bucket, and returns its own part of that.
+    var takeOuterUndo: (() async throws(OperationError) -> UInt64?)?
 
     private static let width = 8
     /// A page ends after the batch in which its time is over.
@@ -63,6 +77,13 @@ package struct SnapshotRestore {
             undo: position.undo.flatMap(bucket.snapshots.snapshot(number:)).flatMap { $0.isVisible ? $0 : nil })
         page.undo = page.undo ?? namedUndo(in: bucket)
         var marker: [UInt8]? = position.marker
+        if let first = position.segments, !source.segments.isEmpty {
+            for kind in SegmentContainer.allCases.dropFirst(Int(first.rawValue)) {
+                try await restoreSegments(kind, after: kind == first ? position.marker : [], of: bucket, &page)
+                guard page.next == nil else { return page }
+            }
+            (marker, bucket) = ([], try await readBucket())
+        }
         while let start = marker {
             let ofVersions = start.lexicographicallyPrecedes(VersionName.end)
             let diff = SnapshotDiff(loop: loop, before: bucket.viewing(source), after: bucket, selection: selection)
@@ -77,12 +98,40 @@ package struct SnapshotRestore {
             }
             guard marker == VersionName.end, loop.eventLoop.now < deadline else { break }
         }
-        page.next = marker.map { marker in
-            var next = Position()
-            (next.undo, next.marker) = (page.undo?.number, marker)
-            return next
-        }
+        page.next = marker.map { [undo = page.undo] in Position(undo: undo?.number, marker: $0) }
         return page
+    }
+
+    /// Brings back the segments that clients name after the selected keys. It deletes none, because newer versions and
+    /// other buckets may need them.
+    private func restoreSegments(
+        _ kind: SegmentContainer, after marker: [UInt8], of bucket: ContainerFacts, _ page: inout Page
+    ) async throws(OperationError) {
+        guard let number = source.segments[kind] else { return }
+        let container = BucketSnapshots(loop, table).segments.container(kind).table
+        let state = try await loop.replicas.read(container)
+        guard state.isLive, let snapshot = state.head?.snapshots.snapshot(number: number), snapshot.isVisible else {
+            return page.failures.append((container.container, nil, "The container no longer has the segments."))
+        }
+        let prefix =
+            switch selection {
+            case .prefix(let prefix): prefix
+            case .key(let key): key + [UInt8(ascii: "/")]
+            }
+        var undo = page.undo
+        var restore = SnapshotRestore(
+            loop: loop, table: container, source: snapshot, selection: .prefix(prefix), keepsNew: true, undoName: nil)
+        restore.takeOuterUndo = { () async throws(OperationError) -> UInt64? in
+            if undo == nil { undo = try await takeUndo(of: bucket) }
+            return undo?.segments[kind]
+        }
+        let done = try await restore.page(from: Position(undo: undo?.segments[kind], marker: marker))
+        page.undo = undo
+        page.restored += done.restored
+        page.versions += done.versions
+        page.skipped += done.skipped
+        page.failures += done.failures
+        page.next = done.next.map { Position(undo: undo?.number, segments: kind, marker: $0.marker) }
     }
 
     private func restore(_ batch: [SnapshotDiff.Candidate], in bucket: inout ContainerFacts, _ page: inout Page)
@@ -116,6 +165,12 @@ package struct SnapshotRestore {
     }
 
     private func takeUndo(of bucket: ContainerFacts) async throws(OperationError) -> Snapshot {
+        if let takeOuterUndo {
+            guard let number = try await takeOuterUndo(),
+                let undo = try await readBucket().snapshots.snapshot(number: number)
+            else { throw .contended }
+            return undo
+        }
         let name = undoName ?? "before-restore-" + SnapshotName.text(ofSecond: loop.timestamps.trustedSeconds)
         var snapshots = BucketSnapshots(loop, table)
         if bucket.base != nil {

@@ -117,7 +117,7 @@ struct LayeredRead {
         var hasParts = false
         read.changeHead { head in
             hasParts = head.isStaticManifest && head.upload != nil
-            head = head.forked(into: target, at: parent.time)
+            head = head.forked(into: target, of: parent)
         }
         guard hasParts, wanted == .body else { return read }
         // The parts are inherited too, and must outlive the parent.

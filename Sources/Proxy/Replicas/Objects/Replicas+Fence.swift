@@ -16,9 +16,12 @@ extension Replicas {
 /// Asks all devices for a fence, until enough of them have it.
 struct FenceRaise {
     let loop: ReplicaLoop
+    /// Whether writers have already waited for a device that does not respond.
+    var isHurried = false
 
     /// Writers wait while a device that does not respond is awaited.
     private static let timeout = TimeAmount.milliseconds(1500)
+    private static let hurriedTimeout = TimeAmount.milliseconds(200)
     private static let retryTime = TimeAmount.seconds(2)
     private static let pause = TimeAmount.milliseconds(100)
 
@@ -28,6 +31,7 @@ struct FenceRaise {
             throw OperationError(StorageFailure(.refused, "the upgrade is not finished"))
         }
         var retries = RetryWindow(Self.retryTime, from: loop.eventLoop.now)
+        var timeout = isHurried ? Self.hurriedTimeout : Self.timeout
         while true {
             let cluster = loop.cluster
             let devices = Set(cluster.objects.values.flatMap(\.devices).compactMap { $0?.id }).sorted()
@@ -35,7 +39,8 @@ struct FenceRaise {
             let step = FenceRequest.Step.raise(
                 ContainerEpoch(container: container, epoch: epoch), ringsVersion: cluster.version)
             let replies = await loop.replicas.ask(
-                devices.map { (.replication(.fence(FenceRequest(device: $0, step))), $0) }, timeout: Self.timeout)
+                devices.map { (.replication(.fence(FenceRequest(device: $0, step))), $0) }, timeout: timeout)
+            timeout = Self.timeout
             var (highest, failure, voters) = (epoch, StorageFailure?.none, Set<Int>())
             for (device, reply) in zip(devices, replies) {
                 if case .replication(.fences(let fences, let isInSync)) = reply, let fence = fences.first {

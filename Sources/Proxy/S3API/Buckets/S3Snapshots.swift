@@ -54,8 +54,12 @@ enum S3Snapshots {
     /// Large objects and old versions in these containers change with them.
     private static func notIncluded(_ request: ProxyRequest, _ permit: BucketPermit) async -> JSONValue {
         var others: [JSONValue] = []
-        for name in permit.facts?.relatedContainers ?? []
-        where (try? await request.gate.container(name, in: permit.account)) != nil { others.append(text(name)) }
+        for name in permit.facts?.relatedContainers ?? [] {
+            guard let other = try? await request.gate.container(name, in: permit.account),
+                permit.facts?.snapshotsInclude(other.head, in: request.cluster) == false
+            else { continue }
+            others.append(text(name))
+        }
         return .array(others)
     }
 
@@ -120,6 +124,7 @@ enum S3Snapshots {
             case .schedule(let id): ("schedule", schedules.first { $0.id == id }?.name)
             case .restore: ("restore", nil)
             case .fork: ("fork", nil)
+            case .segments: ("segments", nil)
             }
         func count(_ value: Int64) -> JSONValue {
             snapshot.bytes == Snapshot.unknownBytes ? .null : .integer(Int(value))

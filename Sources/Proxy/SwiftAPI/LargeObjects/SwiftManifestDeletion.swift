@@ -80,8 +80,7 @@ enum SwiftManifestDeletion {
         guard let segments = LeftSegments.objects(in: Array(text.readableBytesView)) else {
             throw OperationError(StorageFailure(.corrupt, "a manifest can't be read"))
         }
-        // A fork shares the segments in other containers with its parent.
-        let isShared = object.head.hasInheritedLinks && segments.contains { $0.container != object.head.container }
+        let isShared = Set(segments.map(\.container)).contains(where: object.head.sharesSegments)
         return isShared ? nil : (text, segments)
     }
 

@@ -80,6 +80,7 @@ package final class SnapshotWorker: @unchecked Sendable {
             guard try await copyCatalog(of: head, bucket, &upkeep) else { return }
         }
         await walk.runSchedules(of: bucket, state)
+        try await releaseOrphans(of: head, bucket)
         // It is unlisted only after a majority has accepted its retirement.
         if head.isUnlisted, head.snapshots.snapshots.isEmpty { return try await delete(retired: head, bucket) }
         try await sweepIfDue(bucket, head, change: (state.lastChange, state.rows), &upkeep)
@@ -124,6 +125,19 @@ package final class SnapshotWorker: @unchecked Sendable {
             for index in catalog.snapshots.indices { catalog.snapshots[index].forks.removeAll(where: gone.contains) }
         }
         return true
+    }
+
+    /// An interrupted snapshot or deletion in a bucket leaves them in its container of segments.
+    private func releaseOrphans(of head: TableHead, _ bucket: TableTarget) async throws(OperationError) {
+        let (catalog, owner) = (head.snapshots, SegmentOwner(loop: loop, table: bucket))
+        guard catalog.visible.contains(where: { $0.origin == .segments }) else { return }
+        walk.rest(bucket, until: loop.timestamps.trustedSeconds + BucketSnapshots.forkCreationSeconds)
+        guard let orphans = try await owner.orphans(in: catalog), !orphans.isEmpty else { return }
+        try await BucketSnapshots(loop, bucket).amend { catalog, _ in
+            for index in catalog.snapshots.indices where orphans.contains(catalog.snapshots[index].number) {
+                catalog.snapshots[index].isReleased = true
+            }
+        }
     }
 
     /// A parent that has been repaired may not know of its latest forks.
