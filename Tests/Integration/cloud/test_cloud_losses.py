@@ -40,6 +40,7 @@ UNREAD = {
     "ringfort (status|clock show|rebalance status|upgrade status|volume usage|cloud backup list)": "The same.",
     "ringfort (server|schedule|bucket|ls)": "It shows the project admin what a route or an operation lists.",
     "ringfort (volume|image) list|/os-server-hardware": "Another listing has the same.",
+    "/saved-ports/": "Only the compute service can call it, and the ports are listed.",
     "ringfort ring": "It reads a file.",
 }
 # Patterns for the kinds that the filled cloud has nothing of, and why.

@@ -197,6 +197,16 @@ class SameMachineTests(RestoreTestCase):
         for server in (self.server, self.restore(backup)[0]["id"]):
             self.assertIn(backup, str(visitor.get("servers", id=server, tab="backups").body))
 
+    def test_a_backup_of_release_1_0_gives_back_the_id_and_the_server_group(self):
+        backup = self.document("server", "backup", "create", self.server)["id"]
+        older = "json_remove(server, '$.identity', '$.trashed', '$.ports[0].saved', '$.ports[0].is_preexisting')"
+        self.store.sql(f"UPDATE restore_point SET server = {older} WHERE id = ?", backup, service="volumes")
+        groups = self.user.server(self.server)["server_groups"]
+        self.user.remove(self.server)
+        restored, report = self.restore(backup)
+        self.assertEqual((restored["id"], restored["server_groups"]), (self.server, groups))
+        self.assertIn("has not recorded its addresses", report["message"])
+
     def test_what_has_been_given_away_is_named_and_not_taken(self):
         user, address = self.user, self.floating["floating_ip_address"]
         mac = user.ports(f"id={self.port}")[0]["mac_address"]
