@@ -1,4 +1,3 @@
-import AMQP
 import Ring
 import Testing
 
@@ -67,24 +66,6 @@ import Testing
         for text in ["", "3", "3.", "a.b", "3.-1", "1.2.3.4", "3.99999999999999999999"] {
             #expect(InterfaceVersion(text) == nil, "\(text)")
         }
-    }
-
-    @Test func theOldestEventsGoFirst() throws {
-        var queue = EventQueue()
-        let place = BrokerQueue("events", isDurable: false)
-        let given = (0..<EventQueue.most + 5).map { queue.append(Array("\($0)".utf8), for: place) }
-        #expect(given.filter { $0 }.count == 5 && given.last == true)
-        let first = try #require(queue.first)
-        #expect(first.number == 5 && first.message == Array("5".utf8))
-        queue.remove(upTo: 3)
-        #expect(queue.first?.number == 5)
-        queue.remove(upTo: 9000)
-        #expect(queue.first?.message == Array("9001".utf8))
-        queue.remove(upTo: .max)
-        #expect(queue.first == nil)
-        // Two that are too much for each other.
-        for _ in 0..<2 { _ = queue.append([UInt8](repeating: 0, count: EventQueue.mostBytes / 2 + 1), for: place) }
-        #expect(queue.first?.number == EventQueue.most + 6)
     }
 
     @Test func theLastNamesAreRemembered() {

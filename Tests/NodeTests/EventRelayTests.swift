@@ -6,7 +6,7 @@ import Synchronization
 import TestDatabases
 import Testing
 
-@testable import ServiceAssemblies
+@testable import CloudRuntime
 
 final class EventRelayTests {
     private struct NoStores: BulkStores {
@@ -49,9 +49,11 @@ final class EventRelayTests {
     deinit { metering.close() }
 
     private func open() throws -> EventRelay {
-        try EventRelay(database: backlog.path, node: "n", metering: metering, world: .system(), logger: silent) {
+        let relay = try EventRelay(database: backlog.path, node: "n", world: .system(), logger: silent) {
             [bus] in bus.send($0)
         }
+        relay.use(EventRelay.Meter(concerns: metering.concerns) { [metering] in try metering.record($0) })
+        return relay
     }
 
     private func event(_ id: String) -> JSONValue {
@@ -67,16 +69,21 @@ final class EventRelayTests {
             .read { try $0.rows("SELECT consumer FROM backlog") }.map { $0.text("consumer") }
     }
 
-    @Test func nothingIsStoredWhileConsumersWork() throws {
+    @Test func noServiceCallsTheBusEvenWhileItWorks() throws {
         bus.accept(1)
         #expect(try open().offer(event("a"), to: [.metering, .bus]))
-        #expect(bus.ids == ["a"])
-        #expect(try waiting().isEmpty)
+        #expect(bus.ids.isEmpty)
+        #expect(try waiting() == ["bus"])
     }
 
-    @Test func anOutageOfTheBusDoesNotHoldMeteringUp() throws {
-        #expect(try open().offer(event("a"), to: [.metering, .bus]))
-        #expect(try waiting() == ["bus"])
+    @Test func aFullBacklogDropsItsOldestEvent() throws {
+        let relay = try open()
+        #expect(try relay.backlog(of: .bus) == 0)
+        try Database(path: backlog.path, migrations: EventRelay.migrations).write {
+            try $0.run("INSERT INTO backlog VALUES ('bus', 1, '{}'), ('bus', 2, '{}'), ('bus', 1000000, '{}')")
+        }
+        #expect(relay.offer(event("a"), to: [.bus]))
+        #expect(try relay.backlog(of: .bus) == EventRelay.capacity)
     }
 
     @Test func aNewEventDoesNotOvertakeTheBacklog() throws {
@@ -90,24 +97,25 @@ final class EventRelayTests {
         #expect(try waiting().isEmpty)
     }
 
-    @Test func aRequestsEventIsStoredWithoutWaitingForTheBus() throws {
+    @Test func aProgramWithoutMeteringKeepsEventsAcrossARestart() throws {
         bus.accept(10)
         let relay = try open()
-        #expect(relay.enqueue(event("a")))
+        relay.use(nil)
+        #expect(relay.offer(event("a"), to: [.metering, .bus]))
         #expect(bus.ids.isEmpty)
         relay.leases.close()
         try open().catchUp(.bus) { true }
         #expect(bus.ids == ["a"])
     }
 
-    @Test func signInsLeaveHalfOfTheBacklogToChanges() throws {
+    @Test func signInsLeaveMostOfTheBacklogToChanges() throws {
         let relay = try open()
         try Database(path: backlog.path, migrations: EventRelay.migrations).write {
             try $0.run("INSERT INTO backlog VALUES ('bus', 1, '{}'), ('bus', 50001, '{}')")
         }
-        #expect(relay.enqueue(["event_type": "identity.authenticate"]))
+        #expect(relay.offer(["event_type": "identity.authenticate"], to: [.bus]))
         #expect(try waiting().count == 2)
-        #expect(relay.enqueue(event("a")))
+        #expect(relay.offer(event("a"), to: [.bus]))
         #expect(try waiting().count == 3)
     }
 

@@ -48,7 +48,7 @@ package final class BrokerBus: MessageBus {
         self.broker = broker
         self.silence = silence
         signs = LifeSigns(senders, broker)
-        events = try EventSender(durability: durability(), logger: logger, broker)
+        events = EventSender(durability: durability(), logger: logger, broker)
     }
 
     package func call(
@@ -164,10 +164,8 @@ package final class BrokerBus: MessageBus {
     /// Why the broker cannot be used; `nil` if it can, or if none is set. Blocks. Call it every few seconds.
     package func examine() -> String? { probe.problem(of: broker()) ?? (broker() == nil ? nil : events.problem) }
 
-    package func notify(_ event: JSONValue) { events.send(event) }
-
-    /// Like `notify`, but keeps nothing: blocks, and returns whether the broker has confirmed the event.
-    package func publish(_ event: JSONValue) -> Bool { events.publish(event) }
+    @discardableResult
+    package func notify(_ event: JSONValue) -> Bool { events.publish(event) }
 
     package func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
         let queues = [EventSender.queue, EventSender.errorQueue].map {
@@ -182,6 +180,5 @@ package final class BrokerBus: MessageBus {
             return replies
         }?.close()
         signs.close()
-        events.close()
     }
 }

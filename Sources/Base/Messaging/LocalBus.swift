@@ -106,8 +106,9 @@ package final class LocalBus: MessageBus {
         }
     }
 
-    package func notify(_ event: JSONValue) {
-        _ = put(Letter(message: event, deadline: Deadline(after: Self.lifetime)), into: Self.events)
+    @discardableResult
+    package func notify(_ event: JSONValue) -> Bool {
+        put(Letter(message: event, deadline: Deadline(after: Self.lifetime)), into: Self.events)
     }
 
     package func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {

@@ -27,10 +27,11 @@ package protocol MessageBus: Sendable {
     ///   - threads: for so many requests at once; others wait where another server can take them.
     func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws -> any MessageServer
 
-    /// Tells those who `listen` of an event; nobody may be there.
+    /// Tells those who `listen` of an event; nobody may be there. Returns false if the bus has not taken it.
     ///
     /// - Parameter event: as oslo.messaging has notifications (`event_type`, `payload` and so on).
-    func notify(_ event: JSONValue)
+    @discardableResult
+    func notify(_ event: JSONValue) -> Bool
 
     /// Hears of events, each of which goes to one listener.
     func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer

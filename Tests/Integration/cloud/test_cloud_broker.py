@@ -78,10 +78,6 @@ class BrokerTests(unittest.TestCase):
         cls.broker = Broker(scratch, free_port(), configuration)
         cls.addClassCleanup(cls.broker.stop)
 
-    def control(self, *arguments):
-        command = ["/usr/lib/rabbitmq/bin/rabbitmqctl", "--quiet", *arguments]
-        return subprocess.run(command, env=self.broker.environment, check=True, capture_output=True, text=True).stdout
-
     def peer(self, command, address, *options, **environment):
         peer = Peer(command, address, "--exchange", "faults", *options, **environment)
         self.addCleanup(peer.close)
@@ -108,13 +104,13 @@ class BrokerTests(unittest.TestCase):
             return heard
 
         eventually(lambda: create("group") and hear(), "the first event arrives", 60)
-        self.assertRegex(self.control("list_queues", "name", "type"), r"notifications.info\s+quorum")
-        self.control("set_vm_memory_high_watermark", "0")
+        self.assertRegex(self.broker.control("list_queues", "name", "type"), r"notifications.info\s+quorum")
+        self.broker.control("set_vm_memory_high_watermark", "0")
         try:
             roles = [create("role") for _ in range(3)]
             eventually(lambda: "blocks publishers: low on memory" in store.tail(), "the alarm is logged", 60)
         finally:
-            self.control("set_vm_memory_high_watermark", "0.4")
+            self.broker.control("set_vm_memory_high_watermark", "0.4")
         eventually(lambda: roles[-1] in hear(), "the events arrive", 60)
         self.assertEqual([resource for resource in heard if resource in roles], roles)
 
@@ -132,7 +128,7 @@ class BrokerTests(unittest.TestCase):
         envelope = eventually(lambda: self.broker.take("notifications.info"), "the event arrives", 60)
         self.assertEqual(json.loads(envelope["oslo.message"])["event_type"], "identity.group.created")
         self.assertGreater(relay.refusals, 0)
-        self.assertRegex(self.control("list_queues", "name", "durable"), r"notifications.info\s+true")
+        self.assertRegex(self.broker.control("list_queues", "name", "durable"), r"notifications.info\s+true")
 
     def test_a_server_declares_its_deleted_queue_again(self):
         self.peer("serve", self.broker.url).hears("ready")

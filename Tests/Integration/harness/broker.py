@@ -102,6 +102,10 @@ class Broker:
             self.settled = time.monotonic() + 6
         return done
 
+    def control(self, *arguments):
+        command = ["/usr/lib/rabbitmq/bin/rabbitmqctl", "--quiet", *arguments]
+        return subprocess.run(command, env=self.environment, check=True, capture_output=True, text=True).stdout
+
     def take(self, queue):
         """The next message of a queue; None when it is empty."""
         done = self.run("get", "--queue", queue)

@@ -139,7 +139,14 @@ class SiteServicesTests(TwoHosts, JoinTestCase):
         self.assertFalse(has_queue())
         ringfort("settings", "set", "--data", self.first.data, "cloud.broker-commands", "yes")
         eventually(has_queue, "the host takes commands at the broker")
-        self.other_api.do(server, "pause", "PAUSED")
+
+        def has_called_through_broker():
+            self.other_api.do(server, "pause", "PAUSED")
+            self.other_api.do(server, "unpause")
+            # A node declares the queue for replies with its first command.
+            return "reply_" in self.broker.control("list_queues", "name")
+
+        eventually(has_called_through_broker, "a command goes through the broker", DEADLINE_SECONDS)
 
     def check_events(self, server):
         seen = []

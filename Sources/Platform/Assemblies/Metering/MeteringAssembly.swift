@@ -14,7 +14,7 @@ import StorageWire
 /// It starts before the services whose events it records and closes after them, so that it misses none.
 package final class MeteringAssembly: ServiceAssembly {
     package static let name = "metering"
-    static let (database, relayDatabase) = ("metering", "events")
+    static let database = "metering"
     private static let isTest = getenv("RINGFORT_TEST_METERING") != nil
     /// In seconds, between samples.
     static let interval = isTest ? 1 : 60
@@ -28,11 +28,9 @@ package final class MeteringAssembly: ServiceAssembly {
     ]
     package let tasks: [PeriodicTask]
     private let metering: MeteringService
-    /// `EventPost` refers to it only weakly.
-    private let relay: EventRelay
 
     package static func state(in tables: CloudTables, stores: CloudTables.Stores?) -> [CloudBackups.Service] {
-        [tables.database(database, MeteringService.tables), tables.database(relayDatabase, EventRelay.tables)]
+        [tables.database(database, MeteringService.tables)]
     }
 
     package init(_ context: ServiceContext, parts: Parts) throws {
@@ -48,15 +46,12 @@ package final class MeteringAssembly: ServiceAssembly {
         } stop: {
             $0.close()
         }
-        let relay = try parts.start("relay") {
-            try EventRelay(
-                database: context.database(Self.relayDatabase), node: context.nodeID, metering: metering,
-                world: context.world, logger: context.logger
-            ) { [weak events = context.events] in events?.send($0) ?? false }
-        } stop: {
-            $0.leases.close()
+        let relay = context.events.relay
+        try parts.start("events") {
+            relay.use(EventRelay.Meter(concerns: metering.concerns, record: { try metering.record($0) }))
+        } stop: { _ in
+            relay.use(nil)
         }
-        self.relay = relay
         self.metering = metering
         let intake = NotificationIntake(
             metering: metering, leases: relay.leases, logger: context.logger,
@@ -64,7 +59,6 @@ package final class MeteringAssembly: ServiceAssembly {
             queues: { [proxy = context.proxy] in proxy.cloudBrokerQueues })
         let own = [
             Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
-            Chore("broker-backlog", everySeconds: 2) { try relay.catchUp(.bus, goesOn: $0) },
             Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
         ]
         let requests = try parts.start("requests", pool: WorkerPool(named: "metering", threads: 3))
@@ -84,7 +78,6 @@ package final class MeteringAssembly: ServiceAssembly {
             try metering.record(requests: $0)
             return Nothing()
         }
-        context.events.use(relay)
         // The map may not show this node's cloud yet.
         context.proxy.accountTally.start()
     }

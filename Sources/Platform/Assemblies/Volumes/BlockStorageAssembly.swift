@@ -45,6 +45,8 @@ package final class BlockStorageAssembly: ServiceAssembly {
         let afterJobs = parts.reserve()
         // Running jobs stop at their next check, and go on after the next start or on another node.
         let copies = try parts.start("copies", turnsNamed: "volume copy")
+        let targets = TargetThreads(sharing: copies)
+        try parts.onStop("backup targets", targets.close)
         let jobs = try parts.start("jobs", turnsNamed: "volume job")
         let stores = proxy.stores(in: "volumes")
         var configuration = BlockStorageConfiguration(
@@ -60,6 +62,7 @@ package final class BlockStorageAssembly: ServiceAssembly {
         configuration.clusterID = try context.directory.open().clusterID
         configuration.otherBins = [try context.require(ImagesAssembly.self).trashBin]
         configuration.databases = { context.service("database") }
+        configuration.workAtTarget = targets.work
         configuration.keys = { context.keys }
         configuration.requiresEncryption = { [map = context.member.map] in
             RequiredEncryption.isSet(for: $0, in: map.map?.settings ?? [:])

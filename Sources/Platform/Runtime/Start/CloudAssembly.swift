@@ -24,7 +24,7 @@ package final class CloudAssembly: Sendable {
     /// Parts that stop after the last request, while the services are still open.
     let afterRequests: Parts
     private let directorySync: PeriodicTask
-    private let accountTasks: [PeriodicTask]
+    private let ownTasks: [PeriodicTask]
     private let projectChecks: [HealthCheck]
     private let context: ServiceContext
     private let assemblies: [any ServiceAssembly]
@@ -67,13 +67,7 @@ package final class CloudAssembly: Sendable {
             "requests",
             pool: WorkerPool(named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads))
         let movers = try parts.start("movers", pool: WorkerPool(named: "mover", threads: Transfers.most))
-        let events = try parts.start("events") {
-            try EventPost(
-                host: places.host, world: world, logger: logger, broker: { [weak proxy] in proxy?.cloudBroker },
-                queues: { [weak proxy] in proxy?.cloudBrokerQueues ?? .transient })
-        } stop: {
-            $0.close()
-        }
+        let afterServices = parts.reserve()
         let pages = try parts.start("downloads", proxy.pages) { $0.close() }
         try parts.onStop("call handlers", calls.close)
         // The other services may be waiting for one of identity's directories.
@@ -85,6 +79,14 @@ package final class CloudAssembly: Sendable {
                 encryptsHashes: { [map = member.map] in map.formats >= .release1Point1 }, storeUsers: proxy.users,
                 signIns: proxy.signIns,
                 trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+        } stop: {
+            $0.close()
+        }
+        let events = try afterServices.start("events") {
+            try EventPost(
+                database: tables.path(EventRelay.databaseName), node: member.map.nodeID, host: places.host, world: world,
+                logger: logger, broker: { [weak proxy] in proxy?.cloudBroker },
+                queues: { [weak proxy] in proxy?.cloudBrokerQueues ?? .transient })
         } stop: {
             $0.close()
         }
@@ -137,8 +139,8 @@ package final class CloudAssembly: Sendable {
             removal.healthCheck, accounts.healthCheck, siteKeys.healthCheck,
             LeftCredentials.healthCheck(identity, users: proxy.users, clock: clock),
         ]
-        accountTasks = try parts.startTasks("project accounts") {
-            try [accounts.chore, siteKeys.chore].start(logger: logger)
+        ownTasks = try parts.startTasks("cloud tasks") {
+            try [accounts.chore, siteKeys.chore, events.chore].start(logger: logger)
         }
         let services = [service] + assemblies.flatMap(\.services)
         try APIExport.writeIfRequested(services)
@@ -202,7 +204,7 @@ package final class CloudAssembly: Sendable {
     }
 
     /// For `ringfort workers`.
-    var tasks: [PeriodicTask] { [directorySync] + accountTasks + assemblies.flatMap(\.tasks) }
+    var tasks: [PeriodicTask] { [directorySync] + ownTasks + assemblies.flatMap(\.tasks) }
 
     /// Changes whenever a service's rows do.
     package func changeMark() throws -> String {

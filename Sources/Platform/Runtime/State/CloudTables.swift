@@ -64,7 +64,10 @@ package struct CloudTables: Sendable {
     package func all(stores: Stores?) -> [CloudBackups.Service] {
         let identity = IdentityService.tables(secrets: CloudFiles.secrets(directory))
         return ServiceRegistry.all.reversed().flatMap { $0.state(in: self, stores: stores) }
-            + [database("identity", identity.keeping(IdentityService.revocations))]
+            + [
+                database(EventRelay.databaseName, EventRelay.tables),
+                database("identity", identity.keeping(IdentityService.revocations)),
+            ]
     }
 
     /// - Parameter name: of its file or schema.

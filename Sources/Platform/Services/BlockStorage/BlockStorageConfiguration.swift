@@ -26,6 +26,8 @@ package struct BlockStorageConfiguration: Sendable {
     let publish: @Sendable (JSONValue) -> Bool
     /// Threads for operations that take a moment, and for those that copy data.
     let work, copying: LongWork
+    /// The threads for one backup target, by its name. Without it, such operations use `work`.
+    package var workAtTarget: (@Sendable (_ target: String) -> LongWork)?
     let world: World
     /// The free share of the fullest device in the store. Blocks.
     package var freeShare: @Sendable () throws -> Double = { 1 }

@@ -17,6 +17,7 @@ struct CreateBackup: VolumeOperation {
     var disks: [Disk] { [snapshot] }
     var otherLocks: [String] { [Volume.lock(volumeID)] }
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         work.backupID = BackupID(header.resourceID)

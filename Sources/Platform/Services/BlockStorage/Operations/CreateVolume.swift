@@ -38,6 +38,10 @@ struct CreateVolume: VolumeOperation {
         }
     }
 
+    var backupTarget: String? {
+        if case .backup(_, let archive) = source { archive.target } else { nil }
+    }
+
     var otherLocks: [String] {
         if case .backup(let id, _) = source { [Backup.lock(id)] } else { [] }
     }

@@ -16,6 +16,7 @@ struct DeleteBackup: VolumeOperation {
     var statusBefore: BackupStatus?
 
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         work.backupID = BackupID(header.resourceID)

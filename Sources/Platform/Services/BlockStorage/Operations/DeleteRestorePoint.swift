@@ -18,6 +18,7 @@ struct DeleteRestorePoint: VolumeOperation {
     var statusBefore: RestorePointStatus?
 
     var copiesData: Bool { archive != nil }
+    var backupTarget: String? { archive?.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         let point = try work.point()

@@ -14,6 +14,7 @@ struct FetchServerBackup: VolumeOperation {
     let scratch: [Disk]
 
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         try work.forEachPart(of: work.point()) { part in

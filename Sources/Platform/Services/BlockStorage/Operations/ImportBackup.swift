@@ -13,6 +13,7 @@ struct ImportBackup: VolumeOperation {
     let archive: ArchiveLocation
 
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         let archive = try work.lockArchive(at: archive, exclusively: false)

@@ -16,6 +16,7 @@ struct RestoreVolume: VolumeOperation {
     var disks: [Disk] { [target] }
     var otherLocks: [String] { [Backup.lock(backupID)] }
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         let details = try work.restore(backupID, from: archive, to: target, gibibytes: size)

@@ -13,6 +13,7 @@ struct UploadServerBackup: VolumeOperation {
     let archive: ArchiveLocation
 
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         let objects = try work.lockArchive(at: archive, exclusively: false)

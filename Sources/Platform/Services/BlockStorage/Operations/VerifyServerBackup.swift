@@ -13,6 +13,7 @@ struct VerifyServerBackup: VolumeOperation {
     let statusBefore: RestorePointStatus
 
     var copiesData: Bool { true }
+    var backupTarget: String? { archive.target }
 
     func perform(_ work: DiskWork) throws -> Commit {
         let archive = try work.context.writableArchive(at: archive)

@@ -16,6 +16,8 @@ protocol VolumeOperation: Operation {
     var disks: [Disk] { get }
     /// Whether it moves data even if all its disks are in one storage policy.
     var copiesData: Bool { get }
+    /// The one that it reads or writes, unless that is this store.
+    var backupTarget: String? { get }
     /// The locks of what it changes besides its own resource.
     var otherLocks: [String] { get }
 
@@ -33,6 +35,7 @@ protocol VolumeOperation: Operation {
 extension VolumeOperation {
     var disks: [Disk] { [] }
     var copiesData: Bool { false }
+    var backupTarget: String? { nil }
     var otherLocks: [String] { [] }
     func undo(_ context: Context, problem: String?) throws {}
     func release(_ change: Change) throws {}
@@ -84,6 +87,7 @@ extension VolumeOperation {
     }
 
     private var queue: String {
+        if let backupTarget { return "\(VolumeOperations.targetPrefix)\(backupTarget) \(header.projectID)" }
         let copies = copiesData || disks.contains { $0.backend.driver == .file || !$0.canShareBlocks(with: disks[0]) }
         return (copies ? VolumeOperations.copyingPrefix : "") + header.projectID
     }
@@ -93,6 +97,8 @@ enum VolumeOperations {
     /// Marks the queues of operations that copy data. They have threads of their own, so snapshots and clones never
     /// wait for them.
     static let copyingPrefix = "copying "
+    /// The same for those at a backup target, whose name follows. One that hangs thus holds up no other work.
+    static let targetPrefix = "target "
 
     static let all: [any VolumeOperation.Type] = [
         CreateVolume.self, DeleteVolume.self, ExtendVolume.self, RetypeVolume.self, RevertVolume.self,

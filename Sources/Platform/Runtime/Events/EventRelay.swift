@@ -1,19 +1,36 @@
 package import JSON
-package import Logging
-import Messaging
-package import Metering
+import Logging
 package import PlatformKit
 import SQL
+import Synchronization
 
-/// Hands the services' notifications to metering and to the message bus. What one of them cannot take waits in a backlog
-/// of its own, in order, so that its outage costs the other nothing.
+/// The durable queues between the services and the consumers of their notifications: metering and the message bus.
+///
+/// Each consumer has a backlog of its own, in order, so that its outage costs the other nothing. No service ever waits
+/// for the bus: only `catchUp` calls it.
 package final class EventRelay: Sendable {
     package enum Consumer: String, CaseIterable, Sendable { case metering, bus }
+
+    /// The metering service, in a program that has one.
+    package struct Meter: Sendable {
+        let concerns: @Sendable (JSONValue) -> Bool
+        let record: @Sendable (JSONValue) throws -> Void
+
+        package init(concerns: @escaping @Sendable (JSONValue) -> Bool, record: @escaping @Sendable (JSONValue) throws -> Void) {
+            self.concerns = concerns
+            self.record = record
+        }
+    }
 
     private struct BrokerUnreachable: Error, CustomStringConvertible {
         let description = "the message broker is not accepting events"
     }
 
+    private struct State {
+        var meter: Meter?
+    }
+
+    static let databaseName = "events"
     /// A restore leaves the events that wait as they are.
     package static let tables = ServiceTables(
         migrations: migrations, state: [StateTables("backlog", "lease", owner: .cloud, .madeAgain)]
@@ -26,37 +43,40 @@ package final class EventRelay: Sendable {
             PRIMARY KEY (consumer, number));
         """,
     ]
-    /// Beyond this the bus loses its oldest events, and those for metering stay in the services' outboxes. Sign-ins and
-    /// downloads are dropped from half of it on.
-    private static let capacity: [Consumer: Int64] = [.metering: 1_000_000, .bus: 100_000]
+    /// Of each backlog. Beyond it the bus loses its oldest events, and those for metering stay in the services' outboxes.
+    static let capacity: Int64 = 1_000_000
+    /// These describe no change, and anybody can cause any number of them. So only a short backlog of the bus takes them.
+    private static let accessEvents: Set = ["identity.authenticate", "image.send"]
+    private static let accessCapacity: Int64 = 50_000
     private static let batchSize = 100
 
     package let leases: Leases
     private let database: Database
-    private let metering: MeteringService
+    private let state = Mutex(State())
     private let send: @Sendable (JSONValue) -> Bool
     private let logger: Logger
 
     /// The caller closes `leases`. `send` blocks until the bus has a notification, and returns false if it has not.
-    package init(
-        database path: String, node: String, metering: MeteringService, world: World, logger: Logger,
+    init(
+        database path: String, node: String, world: World, logger: Logger,
         send: @escaping @Sendable (JSONValue) -> Bool
     ) throws {
         database = try Database(path: path, migrations: Self.migrations)
         leases = try Leases(database: database, node: node, world: world)
-        self.metering = metering
         self.logger = logger
         self.send = send
     }
 
-    /// Stores a notification for the bus without trying to deliver it. Returns false if the database has failed.
-    package func enqueue(_ notification: JSONValue) -> Bool { offer(notification, to: [.bus], triesAtOnce: false) }
+    /// Sets the metering service, or with `nil` releases it.
+    package func use(_ meter: Meter?) { state.withLock { $0.meter = meter } }
+
+    private var meter: Meter? { state.withLock { $0.meter } }
 
     /// Returns whether every consumer has the notification or will get it.
-    func offer(_ notification: JSONValue, to consumers: [Consumer], triesAtOnce: Bool = true) -> Bool {
+    func offer(_ notification: JSONValue, to consumers: [Consumer]) -> Bool {
         do {
-            for consumer in consumers where consumer == .bus || metering.concerns(notification) {
-                if triesAtOnce, try waiting(for: consumer, limit: 1).isEmpty,
+            for consumer in consumers where consumer == .bus || meter?.concerns(notification) == true {
+                if consumer == .metering, try waiting(for: consumer, limit: 1).isEmpty,
                     (try? hand(notification, to: consumer)) != nil
                 {
                     continue
@@ -100,7 +120,9 @@ package final class EventRelay: Sendable {
 
     private func hand(_ notification: JSONValue, to consumer: Consumer) throws {
         switch consumer {
-        case .metering: try metering.record(notification)
+        case .metering:
+            guard let meter else { throw Fault.ending }
+            try meter.record(notification)
         case .bus: guard send(notification) else { throw BrokerUnreachable() }
         }
     }
@@ -112,16 +134,28 @@ package final class EventRelay: Sendable {
         }
     }
 
+    /// How many notifications wait for a consumer.
+    func backlog(of consumer: Consumer) throws -> Int64 {
+        let (oldest, newest) = try database.read { try numbers(of: consumer, in: $0) }
+        return newest == 0 ? 0 : newest - oldest + 1
+    }
+
+    /// Both are 0 for an empty backlog.
+    private func numbers(of consumer: Consumer, in rows: SQLConnection) throws -> (oldest: Int64, newest: Int64) {
+        func end(_ function: String) throws -> Int64 {
+            let select = "SELECT \(function)(number) AS n FROM backlog WHERE consumer = ?"
+            return try rows.row(select, [.text(consumer.rawValue)])?.integer("n") ?? 0
+        }
+        return (try end("min"), try end("max"))
+    }
+
     private func keep(_ notification: JSONValue, for consumer: Consumer, in rows: SQLConnection) throws -> Bool {
         let name = SQLValue.text(consumer.rawValue)
-        func end(_ function: String) throws -> Int64 {
-            try rows.row("SELECT \(function)(number) AS n FROM backlog WHERE consumer = ?", [name])?.integer("n") ?? 0
-        }
-        let number = try end("max") + 1
-        let (capacity, oldest) = (Self.capacity[consumer] ?? 0, try end("min"))
-        let isReport = EventSender.reports.contains(notification["event_type"]?.string ?? "")
-        if consumer == .bus, isReport, number - oldest > capacity / 2 { return true }
-        let excess = number - capacity
+        let (oldest, newest) = try numbers(of: consumer, in: rows)
+        let number = newest + 1
+        let isAccess = Self.accessEvents.contains(notification["event_type"]?.string ?? "")
+        if consumer == .bus, isAccess, number - oldest > Self.accessCapacity { return true }
+        let excess = number - Self.capacity
         if excess >= oldest {
             guard consumer == .bus else { return false }
             try drop(through: .integer(excess), of: consumer, in: rows)
@@ -132,11 +166,5 @@ package final class EventRelay: Sendable {
 
     private func drop(through number: SQLValue, of consumer: Consumer, in rows: SQLConnection) throws {
         try rows.run("DELETE FROM backlog WHERE consumer = ? AND number <= ?", [.text(consumer.rawValue), number])
-    }
-}
-
-extension EventRelay: EventKeeper {
-    package func offer(_ notification: JSONValue, toBroker: Bool) -> Bool {
-        offer(notification, to: toBroker ? [.metering, .bus] : [.metering])
     }
 }

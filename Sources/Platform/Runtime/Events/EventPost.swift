@@ -1,0 +1,78 @@
+package import AMQP
+package import JSON
+import Logging
+package import Messaging
+package import PlatformKit
+
+/// Brings the services' notifications to metering, and to the message broker if one is set.
+package final class EventPost: Sendable {
+    package let relay: EventRelay
+    private let host: String
+    private let world: World
+    private let broker: @Sendable () -> BrokerAddress?
+    private let bus: BrokerBus
+
+    /// `broker` and `queues` read the cluster's settings, which may change.
+    init(
+        database: String, node: String, host: String, world: World, logger: Logger,
+        broker: @escaping @Sendable () -> BrokerAddress?, queues: @escaping @Sendable () -> BrokerQueueType
+    ) throws {
+        self.host = host
+        self.world = world
+        self.broker = broker
+        let bus = try BrokerBus(durability: queues().durability, logger: logger, broker)
+        self.bus = bus
+        // What waits for a broker that is no longer set is dropped.
+        relay = try EventRelay(database: database, node: node, world: world, logger: logger) {
+            broker() == nil || bus.notify($0)
+        }
+    }
+
+    var chore: Chore { Chore("broker-backlog", everySeconds: 1) { [relay] in try relay.catchUp(.bus, goesOn: $0) } }
+
+    /// Whether the broker, if one is set, is reachable and takes events.
+    var healthCheck: HealthCheck {
+        let failure = Finding.problem(
+            "broker-unavailable", "The message broker of cloud.broker cannot be used",
+            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Events wait meanwhile. "
+                + "If cloud.broker-commands is set, unset it, or servers can neither move nor be changed.")
+        return HealthCheck("broker", failure: failure) { [bus, relay] outcome in
+            guard let problem = bus.examine() else { return }
+            outcome.findings = [failure.because(problem)]
+            let backlog = try relay.backlog(of: .bus)
+            guard backlog > EventRelay.capacity / 2 else { return }
+            outcome.findings.append(
+                .problem(
+                    "broker-backlog-full",
+                    "\(backlog) events wait for the broker. Beyond \(EventRelay.capacity), the oldest are lost.",
+                    fix: "Repair the broker, or unset cloud.broker to drop them all."))
+        }
+    }
+
+    /// For a service without an outbox. It runs within a request, so the event is stored before the response is sent.
+    package func tell(_ event: Event, of service: String) {
+        let notification = event.notification(from: "\(service).\(host)", in: world)
+        // One by one, since nobody repeats this if the first fails.
+        for consumer in consumers { _ = relay.offer(notification, to: [consumer]) }
+    }
+
+    /// For an outbox. Returns whether every consumer has the notification, or it is stored for them.
+    package func publish(_ notification: JSONValue) -> Bool { relay.offer(notification, to: consumers) }
+
+    private var consumers: [EventRelay.Consumer] { broker() == nil ? [.metering] : [.metering, .bus] }
+
+    func close() {
+        relay.leases.close()
+        bus.close()
+    }
+}
+
+extension BrokerQueueType {
+    package var durability: BrokerBus.Durability {
+        switch self {
+        case .transient: .transient
+        case .durable: .durable
+        case .quorum: .replicated
+        }
+    }
+}
