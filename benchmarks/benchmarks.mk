@@ -20,6 +20,7 @@ bench-compute: release
 	.venv/bin/python benchmarks/Compute/burst.py
 	.venv/bin/python benchmarks/Compute/hosts.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
+	.venv/bin/python benchmarks/Compute/conditions.py
 	.venv/bin/python benchmarks/Compute/idle.py
 	.venv/bin/python benchmarks/Compute/launch.py
 

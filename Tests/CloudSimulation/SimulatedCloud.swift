@@ -36,6 +36,8 @@ final class SimulatedCloud: @unchecked Sendable {
     /// Whether a call of a service, a host or the bus goes wrong this time.
     var isUnlucky: () -> Bool = { false }
     var losesPortSignals = false
+    /// What the compute service has published.
+    var events: [JSONValue] = []
     /// Broken rules that were seen as they happened.
     var violations: [String] = []
     /// The volumes that each running operation must keep unless it succeeds.

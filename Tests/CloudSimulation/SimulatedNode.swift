@@ -76,7 +76,10 @@ final class SimulatedNode: @unchecked Sendable {
                 try cloud.databases?.engines.exchange(request, with: server, at: address) ?? .null
             }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
             agents: { [unowned self] command, host, _ in try send(command, to: host) }, cluster: cluster,
-            publish: { _ in true }, work: process.work, world: world
+            publish: { [unowned cloud] event in
+                cloud.events.append(event)
+                return true
+            }, work: process.work, world: world
         )
         let compute = try ComputeService(configuration, logger: cloud.logger)
         services["volume"] = local(volumes.service, process)

@@ -44,6 +44,15 @@ struct DomainXMLTests {
         #expect(domain.values("devices/graphics/listen", "type") == ["none"])
     }
 
+    @Test func aGuestCanReportItsMemoryAndAPanic() throws {
+        let domain = try domain(guest())
+        #expect(domain.values("devices/memballoon", "freePageReporting") == ["on"])
+        #expect(domain.values("devices/memballoon/stats", "period") == ["5"])
+        #expect(domain["devices/panic"].count == 1 && domain["on_crash"].map(\.string) == ["preserve"])
+        let withHugePages = try DomainXML(guest(), virtType: .kvm).text(interfaces: [], pageKiB: 2048)
+        #expect(withHugePages.contains("freePageReporting='off'"))
+    }
+
     @Test(arguments: [HostConfiguration.VirtType.kvm, .qemu])
     func optionalHardwareIsAdded(type: HostConfiguration.VirtType) throws {
         let guest = guest {

@@ -98,6 +98,9 @@ package final class ComputeAssembly: ServiceAssembly {
     package var holdings: ProjectHoldings { compute.holdings }
     package var healthChecks: [HealthCheck] { compute.healthChecks }
 
+    /// The servers of all projects whose guests do not work, or may not.
+    var conditions: @Sendable () throws -> [ServerID: GuestCondition] { { [compute] in try compute.conditions() } }
+
     package func changeMark() throws -> String { try compute.changeMark() }
 
     /// Adds `/console`.

@@ -1,3 +1,4 @@
+package import Hypervisor
 package import PlatformKit
 
 /// A server in detail. The members of its two parts can be read as its own.
@@ -19,6 +20,24 @@ package struct ServerView: Document {
     /// Whether an operation is at work on it.
     package var isBusy: Bool { extensions.task != nil || extensions.state == .building }
     package var bootsFromVolume: Bool { imageID == nil }
+    /// Why its guest does not work, or may not, although its status says so.
+    package var condition: GuestCondition? { basics.fault?.details.flatMap(GuestCondition.init(rawValue:)) }
+
+    /// Uses only members that Nova has. The status stays, or clients such as OpenTofu would replace the server.
+    package mutating func show(_ condition: GuestCondition, since time: Moment) {
+        var fault = Failure()
+        fault.code = 503
+        fault.message = condition.message
+        fault.details = condition.rawValue
+        fault.created = time
+        basics.fault = fault
+        extensions.power =
+            switch condition {
+            case .outOfSpace: .paused
+            case .panicked, .crashed: .crashed
+            case .hypervisorUnavailable, .hostUnreachable: .unknown
+            }
+    }
 }
 
 extension ServerView {
@@ -87,10 +106,12 @@ extension ServerView {
         package init() {}
     }
 
-    /// Why it is in `ERROR`.
+    /// Why it is in `ERROR`, or its `condition`.
     package struct Failure: Document {
         package var code = 500
         package var message = ""
+        /// The name of a condition.
+        @Field(.omitsNil) package var details: String?
         @Field(.time(.secondsWithZone)) package var created = Moment(0)
 
         package init() {}

@@ -60,8 +60,26 @@ package struct GuestSummary: StoredValue {
     package var portIDs: [String] = []
     /// Those that a running guest must have.
     package var volumeIDs: [String] = []
+    /// Release 1.0 sends none.
+    package var startOrder: StartOrder?
 
     package init(id: String) { self.id = id }
+}
+
+/// A server's place among those of its project that a host starts together, as it does after a reboot.
+package struct StartOrder: StoredValue {
+    /// For a database, its owner.
+    package let project: String
+    /// The lowest starts first.
+    package let rank: Int
+    /// For so long after its start, those of higher ranks wait.
+    package let delaySeconds: Int
+
+    package init(project: String, rank: Int, delaySeconds: Int) {
+        self.project = project
+        self.rank = rank
+        self.delaySeconds = delaySeconds
+    }
 }
 
 /// What a server's guest should be.

@@ -44,7 +44,7 @@ package struct GuestDiagnostics: Document {
         numDisks = counters.disks.count
         numNics = counters.interfaces.count
         memoryDetails.maximum = counters.memoryMiB
-        memoryDetails.used = counters.usedMemoryMiB
+        memoryDetails.used = counters.guestUsedMemoryMiB ?? counters.usedMemoryMiB
         cpuDetails = [CPU { $0.time = counters.cpuNanoseconds }]
         diskDetails = counters.disks.map {
             Disk(

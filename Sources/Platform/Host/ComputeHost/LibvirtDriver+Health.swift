@@ -22,11 +22,16 @@ extension LibvirtDriver {
                 : "Read the logs in \(configuration.directory). The node restarts a libvirtd that hangs, and guests keep "
                     + "running.")
         let libvirt = HealthCheck(
-            "libvirt", impact: .hypervisor, grace: .seconds(5), notes: kvmNotes(isTypeChosen), failure: failure
+            "libvirt", impact: .hypervisor, every: .seconds(2), grace: .seconds(5), notes: kvmNotes(isTypeChosen),
+            failure: failure
         ) { [self] _ in
             state.withLock { $0.askedAt = .now }
-            defer { state.withLock { $0.askedAt = nil } }
-            _ = try connection().node()
+            let result = Result { _ = try connection().node() }
+            state.withLock { state in
+                state.failingSince = (try? result.get()) == nil ? state.failingSince ?? state.askedAt : nil
+                state.askedAt = nil
+            }
+            try result.get()
         }
         // The agent restarts such a guest within seconds.
         let exports = HealthCheck("exports", grace: .seconds(20)) { [self] outcome in

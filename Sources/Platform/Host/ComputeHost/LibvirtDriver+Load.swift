@@ -13,6 +13,7 @@ extension LibvirtDriver {
             text.split(separator: "\n").first { $0.hasPrefix(name + ":") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
         }
         load.usedMemoryMiB = (kibibytes("MemTotal") - kibibytes("MemAvailable")) >> 10
+        load.conditions = conditions
         return load
     }
 }

@@ -40,7 +40,8 @@ extension LibvirtDriver {
             guard try powerState(record, domain) != .migrated else { return }
             let domain = try active(record, domain)
             let isPaused = try domain.state() == .paused
-            let arguments = [isPaused ? "paused" : "running", "\(record.startedAt)"]
+            let running = record.panickedAt == nil ? "running" : "panicked"
+            let arguments = [isPaused ? "paused" : running, "\(record.startedAt)"]
             try destination.call(TunnelRequest(.expect, guest, arguments + record.defaults.migrationArguments))
             try sendFiles(of: guest, to: destination)
             try update(&record) { ($0.phase, $0.staysPaused) = (.outgoing, isPaused) }
@@ -147,7 +148,10 @@ extension LibvirtDriver {
             guard arguments.count >= 2, let startedAt = Int(arguments[1]), startedAt >= 0 else { break }
             try change(guest) { record, _ in
                 try expectProcess(Array(arguments.dropFirst(2)), &record)
-                try update(&record) { ($0.staysPaused, $0.startedAt) = (arguments[0] == "paused", startedAt) }
+                try update(&record) { record in
+                    (record.staysPaused, record.startedAt) = (arguments[0] == "paused", startedAt)
+                    record.panickedAt = arguments[0] == "panicked" ? Int(WallClock.system.seconds) : nil
+                }
             }
             return nil
         case .file:

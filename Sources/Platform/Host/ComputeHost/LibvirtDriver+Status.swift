@@ -7,6 +7,8 @@ import Synchronization
 extension LibvirtDriver {
     /// How soon the death of libvirt or of an export is noticed.
     private static let watchNanoseconds: UInt64 = 2_000_000_000
+    /// In seconds. An older report is from a guest that has stopped, or has booted a kernel without the driver.
+    private static let maxMemoryReportAge = 6 * DomainXML.memoryReportSeconds
 
     package func resources() throws -> HostResources {
         let node = try translatingErrors { try connection().node() }
@@ -67,7 +69,13 @@ extension LibvirtDriver {
             var all = GuestStatistics()
             all.uptimeSeconds = max(0, Int(WallClock.system.seconds) - record.startedAt)
             (all.vcpus, all.cpuNanoseconds, all.memoryMiB) = (info.vcpus, info.cpuNanoseconds, info.memoryKiB >> 10)
-            all.usedMemoryMiB = min(info.memoryKiB, (try? domain.residentKiB()) ?? info.memoryKiB) >> 10
+            let memory = try? domain.memory()
+            all.usedMemoryMiB = min(info.memoryKiB, memory?.residentKiB ?? info.memoryKiB) >> 10
+            let reportedAt = memory?.reportedAt ?? 0
+            noticeReboot(of: record, reportedAt: reportedAt)
+            if configuration.isSimulated || Int(WallClock.system.seconds) - reportedAt <= Self.maxMemoryReportAge {
+                all.guestUsedMemoryMiB = memory?.usedKiB.map { min(info.memoryKiB, $0) >> 10 }
+            }
             // A device that is just being attached or detached has no counters.
             all.disks = record.disks.filter { !$0.isFirmware }.map { disk in
                 var one = GuestStatistics.Disk(volumeID: disk.volumeID)
@@ -170,6 +178,7 @@ extension LibvirtDriver {
         guard var record = record(guest) else { return true }
         let domain = try connection().domain(guest)
         if record.isQuiesced { try unquiesce(&record, domain) }
+        try examine(&record, domain)
         if record.phase == .outgoing, let domain, try domain.state().isActive {
             guard try !domain.hasJob() else { return false }
             try keepAfterFailedMigration(&record, domain)

@@ -15,6 +15,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Rings when a guest has changed or the driver closes.
     let wakeup = Wakeup()
     let state = Mutex(State())
+    let startedAt = ContinuousClock.now
     private let link = Mutex<Connection?>(nil)
     /// Rings when a guest is no longer busy.
     private let released = Wakeup()
@@ -27,6 +28,9 @@ package final class LibvirtDriver: HypervisorDriver {
         var changed: Set<String> = []
         /// The guests whose last shutdown was a signal to their QEMU.
         var endedByHost: Set<String> = []
+        /// The guests that have rebooted since the monitor last looked at them.
+        var reset: Set<String> = []
+        var conditions = ConditionLog()
         /// When each guest that waits for space was last resumed.
         var resumedAt: [String: ContinuousClock.Instant] = [:]
         /// Why each of these guests lacks a part of its `HostShare`.
@@ -36,6 +40,8 @@ package final class LibvirtDriver: HypervisorDriver {
         var hasReconnected = false
         /// Since when the health check has waited for libvirt.
         var askedAt: ContinuousClock.Instant?
+        /// Since when the health check has failed.
+        var failingSince: ContinuousClock.Instant?
         var hang = HangWatch()
         /// By the process of each export.
         var exportWatches: [Int32: HangWatch] = [:]
@@ -120,6 +126,7 @@ package final class LibvirtDriver: HypervisorDriver {
             guard power != .running, power != .paused else {
                 return try update(&record) { if $0.phase == .off { $0.phase = .running } }
             }
+            if power == .crashed { note(.crashed, of: guest.id) }
             let saved = power == .suspended ? domain : nil
             try prepare(guest, xml: xml, &record, replacing: domain, phase: power == .crashed ? .running : .off)
             do {
@@ -136,6 +143,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 throw error
             }
             try update(&record) { ($0.phase, $0.startedAt) = (.running, Int(WallClock.system.seconds)) }
+            note(nil, of: guest.id)
             if let saved { announceDiskSizes(record, saved) }
         }
     }
@@ -153,6 +161,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 try Self.cutPower(domain)
                 if try domain.hasManagedSave() { try domain.removeManagedSave() }
             }
+            state.withLock { $0.conditions.forget(guest) }
             try disconnect(&record)
         }
     }
@@ -193,6 +202,8 @@ package final class LibvirtDriver: HypervisorDriver {
             state.withLock { state in
                 state.records[guest] = nil
                 state.endedByHost.remove(guest)
+                state.reset.remove(guest)
+                state.conditions.forget(guest)
             }
         }
     }
@@ -210,12 +221,14 @@ package final class LibvirtDriver: HypervisorDriver {
         if isHostStopping { throw HypervisorError.unavailable("The host is shutting down.") }
         try requirePackages(for: guest.options)
         // Saved memory is restored into a process like the one that it came from.
-        let defaults = try domain?.hasManagedSave() == true ? record.defaults : xml.deviceDefaults
+        let isRestored = try domain?.hasManagedSave() == true
+        let defaults = isRestored ? record.defaults : xml.deviceDefaults
         try domain.map(Self.cutPower)
         try disconnect(&record)
         try update(&record) { record in
             (record.disks, record.interfaces, record.defaults) = (guest.disks, guest.interfaces, defaults)
             (record.phase, record.isQuiesced, record.staysPaused) = (phase, false, false)
+            if !isRestored { record.panickedAt = nil }
         }
     }
 
@@ -237,11 +250,12 @@ package final class LibvirtDriver: HypervisorDriver {
         try link.withLock { link in
             try requireOpen()
             if let link, link.isAlive, !daemon.needsStart { return link }
-            let connection = try daemon.connect { [weak self] id, cause in
+            let connection = try daemon.connect { [weak self] id, event in
                 self?.state.withLock { state in
                     state.changed.insert(id)
-                    if cause == .host { state.endedByHost.insert(id) }
-                    if cause == .guest { state.endedByHost.remove(id) }
+                    if event == .shutdownByHost { state.endedByHost.insert(id) }
+                    if event == .shutdownByGuest { state.endedByHost.remove(id) }
+                    if event == .reset, state.records[id] != nil { state.reset.insert(id) }
                 }
                 self?.wakeup.change()
             }

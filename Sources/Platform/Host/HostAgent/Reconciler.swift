@@ -13,6 +13,7 @@ final class Reconciler: Sendable {
         var lastPass: Int64 = 0
         /// When each guest was last handed to the agent.
         var attempts: [String: Int64] = [:]
+        var queue = StartQueue()
     }
 
     private let agent: HostAgent
@@ -31,12 +32,26 @@ final class Reconciler: Sendable {
         }
         let servers = try agent.isolation.reconnect { try agent.control.summaries(mustBeCurrent: $0) }
         var guests = try agent.driver.guests()
-        let differing = servers.filter { Self.differs(guests.removeValue(forKey: $0.id), from: $0) }
+        let down = servers.filter { Self.needsStart($0, guests[$0.id]) }
+        let waiting = state.withLock { $0.queue.waiting(among: down, at: now, isBusy: agent.isBusy) }
+        if !waiting.isEmpty { agent.hasNews.withLock { $0 = true } }
+        let differing = servers.filter {
+            Self.differs(guests.removeValue(forKey: $0.id), from: $0) && !waiting.contains($0.id)
+        }
         for id in differing.map(\.id) + guests.keys.sorted() where state.withLock({ $0.attempts[id] == nil }) {
             state.withLock { $0.attempts[id] = now }
             agent.begin(.reconcile(ServerID(id)))
         }
         agent.dropResponses(keeping: Set(servers.filter(\.hasOperation).map(\.id)))
+    }
+
+    private static func needsStart(_ server: GuestSummary, _ guest: GuestStatus?) -> Bool {
+        server.isHere && !server.hasOperation && !server.isUnconfirmed && guest?.state ?? .crashed == .crashed
+            && shouldRun(server.state, server.power)
+    }
+
+    private static func shouldRun(_ state: ServerState, _ power: ServerPower) -> Bool {
+        [.active, .paused, .rescued].contains(state) || state == .resized && [.running, .paused, .crashed].contains(power)
     }
 
     private static func differs(_ guest: GuestStatus?, from server: GuestSummary) -> Bool {
@@ -80,13 +95,11 @@ final class Reconciler: Sendable {
         // The destination of a live migration was lost just as the guest had left. That is a crash, not a shutdown.
         if try driver.status(of: id)?.state == .migrated { try driver.remove(id) }
         let guest = try driver.status(of: id)
-        let wasOn = [.running, .paused, .crashed].contains(server.power)
-        let shouldRun = [.active, .paused, .rescued].contains(server.state) || server.state == .resized && wasOn
         let wasNotRestarted = server.power == .crashed && guest?.state == .shutOff
         // The host was lost during a resume, which had used up the saved memory.
         let wasResumed = server.state == .suspended && guest?.state == .crashed
         var failure, deviceFailure: (any Error)?
-        if shouldRun || wasResumed, guest?.state ?? .crashed == .crashed || wasNotRestarted {
+        if shouldRun(server.state, server.power) || wasResumed, guest?.state ?? .crashed == .crashed || wasNotRestarted {
             agent.logger.notice(
                 "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
             do { try driver.start(agent.control.specification(of: server)) } catch { failure = error }

@@ -79,18 +79,23 @@ package struct GuestStatistics: Sendable, Codable, Equatable {
     /// Of all vCPUs together.
     package var cpuNanoseconds = 0
     package var memoryMiB = 0
+    /// What its process occupies on the host, up to `memoryMiB`.
     package var usedMemoryMiB = 0
+    /// What the guest itself uses, without its caches. `nil` if it has no balloon driver to report that.
+    package var guestUsedMemoryMiB: Int?
     package var disks: [Disk] = []
     package var interfaces: [Interface] = []
 
     package init() {}
 }
 
-/// How busy a host is now, with all that runs on it.
+/// What a heartbeat carries: how busy a host is now, with all that runs on it, and which guests do not work.
 package struct HostLoad: Sendable, Codable, Equatable {
     /// The load average of the last minute, as a percentage of the processors.
     package var cpuPercent = 0
     package var usedMemoryMiB = 0
+    /// By guest. Release 1.0 sends none.
+    package var conditions: [String: GuestCondition]?
 
     package init() {}
 }

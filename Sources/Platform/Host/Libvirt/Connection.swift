@@ -2,9 +2,9 @@ import Glibc
 
 /// A connection to libvirt. Calls block, may come from any thread, and throw `LibvirtError`.
 package final class Connection: @unchecked Sendable {
-    // Unchecked: libvirt's objects are thread-safe, and `callback` is only set in the initializer.
+    // Unchecked: libvirt's objects are thread-safe, and `callbacks` is only set in the initializer.
     private let pointer: OpaquePointer
-    private var callback: Int32 = -1
+    private var callbacks: [Int32] = []
 
     /// The machine that libvirt runs on.
     package struct Node: Sendable {
@@ -13,44 +13,54 @@ package final class Connection: @unchecked Sendable {
         package let hypervisorVersion: Int
     }
 
-    /// Who has begun a domain's shutdown. The domain's state does not tell afterwards.
-    package enum ShutdownCause: Sendable { case guest, host }
+    /// What a domain's state does not show afterwards.
+    package enum Event: Sendable { case shutdownByGuest, shutdownByHost, reset }
 
-    package typealias Observer = @Sendable (_ uuid: String, ShutdownCause?) -> Void
+    package typealias Observer = @Sendable (_ uuid: String, Event?) -> Void
 
     private final class Receiver {
         let changed: Observer
         init(_ changed: @escaping Observer) { self.changed = changed }
+
+        static func pass(_ event: Event?, of domain: OpaquePointer, to context: UnsafeRawPointer) {
+            guard let id = Domain.uuid(of: domain) else { return }
+            Unmanaged<Receiver>.fromOpaque(context).takeUnretainedValue().changed(id, event)
+        }
     }
 
-    /// - Parameter changed: gets the UUID of a domain that has started, stopped, paused or resumed. It runs on
-    ///   libvirt's event loop and must not block.
+    /// - Parameter changed: gets the UUID of a domain that has started, stopped, paused, resumed or been reset. It
+    ///   runs on libvirt's event loop and must not block.
     package init(uri: String, changed: @escaping Observer) throws {
         let open: @convention(c) (UnsafePointer<CChar>) -> OpaquePointer? = try Library.function("virConnectOpen")
         guard let pointer = open(uri) else { throw Library.lastError { false } }
         self.pointer = pointer
-        typealias Handler = @convention(c) (OpaquePointer, OpaquePointer, Int32, Int32, UnsafeRawPointer) -> Int32
+        typealias Lifecycle = @convention(c) (OpaquePointer, OpaquePointer, Int32, Int32, UnsafeRawPointer) -> Int32
+        typealias Reboot = @convention(c) (OpaquePointer, OpaquePointer, UnsafeRawPointer) -> Void
         typealias Release = @convention(c) (UnsafeRawPointer) -> Void
         let register:
-            @convention(c) (OpaquePointer, OpaquePointer?, Int32, Handler, UnsafeRawPointer, Release) -> Int32 =
+            @convention(c) (OpaquePointer, OpaquePointer?, Int32, UnsafeRawPointer, UnsafeRawPointer, Release) -> Int32 =
                 try Library.function("virConnectDomainEventRegisterAny")
-        let handler: Handler = { _, domain, event, detail, context in
+        let lifecycle: Lifecycle = { _, domain, event, detail, context in
             // VIR_DOMAIN_EVENT_SHUTDOWN and VIR_DOMAIN_EVENT_SHUTDOWN_HOST
-            let cause: ShutdownCause? = event != 6 ? nil : detail == 2 ? .host : .guest
-            if let id = Domain.uuid(of: domain) {
-                Unmanaged<Receiver>.fromOpaque(context).takeUnretainedValue().changed(id, cause)
-            }
+            Receiver.pass(event != 6 ? nil : detail == 2 ? .shutdownByHost : .shutdownByGuest, of: domain, to: context)
             return 0
         }
-        let (lifecycle, receiver) = (Int32(0), Unmanaged.passRetained(Receiver(changed)).toOpaque())
-        callback = try check(
-            register(pointer, nil, lifecycle, handler, receiver) { Unmanaged<Receiver>.fromOpaque($0).release() })
+        let reboot: Reboot = { _, domain, context in Receiver.pass(.reset, of: domain, to: context) }
+        // In the order of virDomainEventID, which also says how libvirt calls each.
+        let handlers = [unsafeBitCast(lifecycle, to: UnsafeRawPointer.self), unsafeBitCast(reboot, to: UnsafeRawPointer.self)]
+        for (id, handler) in handlers.enumerated() {
+            let receiver = Unmanaged.passRetained(Receiver(changed)).toOpaque()
+            let callback = register(pointer, nil, Int32(id), handler, receiver) {
+                Unmanaged<Receiver>.fromOpaque($0).release()
+            }
+            callbacks.append(try check(callback))
+        }
     }
 
     deinit {
         typealias Deregister = @convention(c) (OpaquePointer, Int32) -> Int32
-        if callback >= 0, let deregister = try? Library.function("virConnectDomainEventDeregisterAny") as Deregister {
-            _ = deregister(pointer, callback)
+        if let deregister = try? Library.function("virConnectDomainEventDeregisterAny") as Deregister {
+            for callback in callbacks { _ = deregister(pointer, callback) }
         }
         Library.call("virConnectClose", pointer)
     }

@@ -4,7 +4,7 @@ import Glibc
 package final class Domain {
     /// `virDomainState` with the reasons that matter.
     package enum State: Equatable, Sendable {
-        /// Includes the short pauses while it is saved, migrated or shut down, and a wait for space on a disk.
+        /// Includes the short pauses while it is saved, migrated or shut down, a wait for space on a disk, and a panic.
         case running
         case paused
         /// Its process is being set up.
@@ -64,9 +64,12 @@ package final class Domain {
     /// Whether QEMU has paused it because a disk had no room for a write. Resuming it repeats the write.
     package func waitsForSpace() throws -> Bool { try stateAndReason() == (3, 5) }
 
+    /// Whether QEMU has paused it because its kernel has reported a panic. Resuming it lets the kernel go on.
+    package func isHeldByPanic() throws -> Bool { try stateAndReason() == (6, 1) }
+
     package func state() throws -> State {
         switch try stateAndReason() {
-        case (3, 2), (3, 3), (3, 5), (3, 8): return .running
+        case (3, 2), (3, 3), (3, 5), (3, 8), (6, 1): return .running
         case (3, 11): return .starting
         case (3, _), (6, _), (7, _): return .paused
         case (5, 1): return .shutDown
@@ -173,13 +176,28 @@ package final class Domain {
         return (info[1], info[3] & 0xFFFF, info[4])
     }
 
-    /// The resident memory of the domain's process, if libvirt knows it.
-    package func residentKiB() throws -> Int? {
+    /// What libvirt knows of a domain's memory.
+    package struct Memory: Sendable {
+        /// Of its process.
+        package let residentKiB: Int?
+        /// What its balloon driver has last reported, and when, in seconds since 1970.
+        package let usedKiB, reportedAt: Int?
+    }
+
+    package func memory() throws -> Memory {
         let call: @convention(c) (OpaquePointer, UnsafeMutablePointer<Int>, UInt32, UInt32) -> Int32 =
             try Library.function("virDomainMemoryStats")
         var pairs = [Int](repeating: 0, count: 2 * 13)
         let count = Int(try connection.check(call(pointer, &pairs, 13, 0)))
-        return (0..<min(count, 13)).first { pairs[2 * $0] & 0xFFFF_FFFF == 7 }.map { pairs[2 * $0 + 1] }
+        // The guest chooses some of these values.
+        func value(_ tag: Int) -> Int? {
+            (0..<min(count, 13)).first { pairs[2 * $0] & 0xFFFF_FFFF == tag }.map { max(0, pairs[2 * $0 + 1]) }
+        }
+        let (unused, total, resident, usable, lastUpdate) = (4, 5, 7, 8, 9)
+        let free = value(usable) ?? value(unused)
+        return Memory(
+            residentKiB: value(resident), usedKiB: free.flatMap { free in value(total).map { max(0, $0 - free) } },
+            reportedAt: value(lastUpdate))
     }
 
     /// Read requests, bytes read, write requests, bytes written and errors.

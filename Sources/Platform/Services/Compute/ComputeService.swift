@@ -68,7 +68,7 @@ package final class ComputeService: Sendable {
         [
             Host.healthCheck(context), Headroom.healthCheck(context), context.operations.healthCheck(of: "compute"),
             .writes(of: "compute", to: context.database), ScheduleRun.healthCheck(context),
-            CoverageCheck(context: context).healthCheck,
+            CoverageCheck(context: context).healthCheck, context.conditions.healthCheck,
         ]
     }
 

@@ -11,6 +11,7 @@ final class Context: Sendable {
     let database: Database
     let leases: Leases
     let operations: Operations
+    let conditions: ServerConditions
     let logger: Logger
     /// Encrypts the passwords that are kept for config drives.
     let passwords: SealedBox
@@ -23,6 +24,7 @@ final class Context: Sendable {
         self.logger = logger
         passwords = configuration.clusterKey.box("server passwords")
         database = try Database(path: configuration.database, migrations: Schema.migrations)
+        conditions = ServerConditions(database: database)
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
         operations = Operations(
             database: database, leases: leases, world: configuration.world, work: configuration.work, logger: logger)

@@ -15,7 +15,7 @@ struct Housekeeping: Sendable {
     var chores: [Chore] {
         let (voting, recovery) = (HostVoting(context: context), HostRecovery(context: context))
         let (maintenance, retry) = (Maintenance(context: context), MigrationRetry(context: context))
-        let spreading = LoadSpreading(context: context)
+        let (spreading, conditions) = (LoadSpreading(context: context), ConditionWatch(context: context))
         return [
             Chore("compute-failover", everySeconds: 1) { goesOn in
                 try voting.run()
@@ -25,6 +25,7 @@ struct Housekeeping: Sendable {
                 try retry.run()
                 try maintenance.run()
             },
+            Chore("compute-conditions", everySeconds: 1) { _ in try conditions.run() },
             Chore("compute-spreading", everySeconds: 60) { _ in try spreading.run() },
             Chore("compute-jobs", everySeconds: 1) { _ in try context.operations.resume(plan) },
             Chore("compute-events", everySeconds: 1) { _ in try deliverEvents() },

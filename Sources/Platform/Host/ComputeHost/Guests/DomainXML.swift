@@ -10,6 +10,8 @@ struct DomainXML {
     private static let limitNames = ["total", "read", "write"].flatMap { ["\($0)_bytes_sec", "\($0)_iops_sec"] }
     /// On q35, each device takes a root port, and those for later ones must exist from the start.
     private static let sparePorts = 16
+    /// Between two reports of a guest's use of memory.
+    static let memoryReportSeconds = 5
     static let emulator = "/usr/bin/qemu-system-x86_64"
 
     init(_ guest: GuestSpecification, virtType: HostConfiguration.VirtType) throws {
@@ -111,7 +113,7 @@ struct DomainXML {
             <os><type arch='x86_64' machine='\(property("hw_machine_type"))'>hvm</type>\(loader)
             <smbios mode='sysinfo'/>\(kernel)\(options.hasBootMenu ? "<bootmenu enable='yes'/>" : "")</os>
             \(processor)\(clock)
-            <on_poweroff>destroy</on_poweroff><on_reboot>restart</on_reboot><on_crash>destroy</on_crash>
+            <on_poweroff>destroy</on_poweroff><on_reboot>restart</on_reboot><on_crash>preserve</on_crash>
             <pm><suspend-to-mem enabled='no'/><suspend-to-disk enabled='no'/></pm>
             <devices><emulator>\(Self.emulator)</emulator>
             \(controllers)\(disks)\(interfaces.joined())
@@ -120,7 +122,7 @@ struct DomainXML {
             \(agentChannel)\(channel)
             <graphics type='vnc'><listen type='none'/></graphics>
             <video><model type='\(property("hw_video_model"))'/></video>
-            \(tablet)\(sound)<memballoon model='none'/>\(randomDevice)\(watchdog)\(tpm)
+            \(tablet)\(sound)\(balloon(returnsPages: pageKiB == nil))\(randomDevice)\(watchdog)\(tpm)<panic model='isa'/>
             </devices>\(securityLabel)</domain>
             """
     }
@@ -205,6 +207,12 @@ struct DomainXML {
         guard options.hasRandomDevice else { return "" }
         let rate = options.randomRate.map { "<rate bytes='\($0.bytes)' period='\($0.milliseconds)'/>" } ?? ""
         return "<rng model='virtio'>\(rate)<backend model='random'>/dev/urandom</backend></rng>"
+    }
+
+    /// It is never inflated. A guest reports free memory in smaller pieces than huge pages can be.
+    private func balloon(returnsPages: Bool) -> String {
+        "<memballoon model='virtio' freePageReporting='\(returnsPages ? "on" : "off")'>"
+            + "<stats period='\(Self.memoryReportSeconds)'/></memballoon>"
     }
 
     private var watchdog: String {

@@ -18,6 +18,8 @@ struct GuestRecord: Equatable, Sendable {
     var isQuiesced = false
     /// For an incoming guest: whether its user had paused it.
     var staysPaused = false
+    /// When its kernel panicked, in seconds since 1970; `nil` once it has rebooted.
+    var panickedAt: Int?
 
     private static let version = 1
 
@@ -36,6 +38,7 @@ struct GuestRecord: Equatable, Sendable {
         startedAt = try object["started_at"]
         isQuiesced = try object["is_quiesced"]
         staysPaused = try object["stays_paused"]
+        panickedAt = try object["panicked_at", default: nil]
     }
 
     /// Combines this with the state of the domain, which is `nil` if libvirt has none.
@@ -52,6 +55,7 @@ struct GuestRecord: Equatable, Sendable {
         JSONValue(fields: [
             "version": Self.version, "phase": phase, "defaults": defaults, "disks": disks, "interfaces": interfaces,
             "started_at": startedAt, "is_quiesced": isQuiesced, "stays_paused": staysPaused,
+            "panicked_at": panickedAt,
         ])
     }
 }

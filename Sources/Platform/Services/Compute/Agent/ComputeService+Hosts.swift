@@ -35,6 +35,7 @@ extension ComputeService {
             for (host, load) in sorted {
                 guard let row = byName[host.name], row.text("node_id") == host.nodeID else { continue }
                 known.insert(host.name)
+                context.conditions.receive(load, from: host.name)
                 func differs(_ column: String, _ value: Int, by step: Int64) -> Bool {
                     row.integer(column).map { abs($0 - Int64(value)) > step } ?? true
                 }
@@ -48,6 +49,11 @@ extension ComputeService {
             _ = try change.rows.rows(update, [.integer(change.now)], among: known.sorted().map(SQLValue.text))
             return known
         }
+    }
+
+    /// The servers of all projects whose guests do not work, or may not. It is cheap enough to ask every second.
+    package func conditions() throws -> [ServerID: GuestCondition] {
+        Dictionary(try context.conditions.affected().map { ($0.id, $0.condition) }) { first, _ in first }
     }
 
     /// Long lists of servers show the addresses that this has last found.

@@ -16,10 +16,12 @@ struct HostControl: ControlPlane {
     // MARK: The host
 
     func heartbeat(_ load: HostLoad) throws -> Bool {
-        try context.write(locking: [.host(name)]) { change in
+        let isKnown = try context.write(locking: [.host(name)]) { change in
             change.rows.keepRevision()
             return try store(load, change)
         }
+        if isKnown { context.conditions.receive(load, from: name) }
+        return isKnown
     }
 
     func store(_ load: HostLoad, _ change: Change) throws -> Bool {
@@ -76,7 +78,7 @@ struct HostControl: ControlPlane {
     func summaries(mustBeCurrent: Bool) throws -> [GuestSummary] {
         let columns =
             "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata, "
-            + "is_unconfirmed"
+            + "is_unconfirmed, project_id"
         return try servers(columns).map { row in
             var guest = GuestSummary(id: try row.value("id"))
             guest.isHere = row.text("host") == name
@@ -84,8 +86,10 @@ struct HostControl: ControlPlane {
             guest.isUnconfirmed = row.bool("is_unconfirmed")
             guest.isBeingEvacuated =
                 row.text("task_state") == EvacuateServer.names.task?.rawValue && row.text("migration_id") != nil
-            guest.restartsElsewhere = HostRecovery.restarts(try row.value("metadata"))
+            let metadata: [String: String] = try row.value("metadata")
+            guest.restartsElsewhere = HostRecovery.restarts(metadata)
             guard !guest.hasOperation else { return guest }
+            guest.startOrder = StartOrder(project: try row.value("project_id"), metadata: metadata)
             guest.state = try row.value("vm_state")
             guest.power = try row.value("power_state")
             guest.portIDs = try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID?.text)

@@ -16,6 +16,7 @@ extension Server {
     mutating func apply(_ guest: GuestSettings, in rows: SQLConnection) throws -> String {
         if let items = guest.metadata {
             try Usage.require(.metadataItems, total: items.count, in: projectID, rows)
+            try StartOrder.check(items)
             metadata = items
         }
         let password = guest.adminPass ?? Self.randomPassword()

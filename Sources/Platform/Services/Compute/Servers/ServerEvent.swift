@@ -1,3 +1,4 @@
+import Hypervisor
 import PlatformKit
 import ServiceAPI
 
@@ -15,6 +16,8 @@ struct ServerEvent: Document {
     var metadata: [String: String] = [:]
     var imageRefURL: ImageID?
     var message: String?
+    /// A `GuestCondition`. Nova does not send it.
+    @Field(.omitsNil) var condition: String?
     /// The name of the flavor.
     var instanceType = ""
     var instanceFlavorID = FlavorID.blank
@@ -42,7 +45,8 @@ extension ServerEvent {
         stateDescription = server.taskState?.rawValue ?? ""
         metadata = server.metadata
         imageRefURL = server.imageID
-        message = server.fault.map(HostDetail.removed)
+        message = server.condition?.message ?? server.fault.map(HostDetail.removed)
+        condition = server.condition?.rawValue
         instanceType = server.flavor.name
         instanceFlavorID = server.flavorID
         vcpus = server.flavor.vcpus

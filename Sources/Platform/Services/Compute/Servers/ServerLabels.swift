@@ -33,6 +33,7 @@ struct ServerLabels: Sendable {
             try server.require([.active, .paused, .suspended, .stopped], to: "update", call, during: tasks)
             let before = server.metadata.count
             try body(&server)
+            try StartOrder.check(server.metadata)
             guard server.metadata.count > before else { return }
             try Usage.require(.metadataItems, total: server.metadata.count, in: server.projectID, change.rows)
             try FieldOption.serverMetadata.check(server.metadata, named: "metadata")

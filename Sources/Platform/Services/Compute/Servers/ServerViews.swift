@@ -1,3 +1,4 @@
+import Hypervisor
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -73,6 +74,9 @@ final class ServerViews {
         try fill(&view.extensions, from: row, host: host)
         if isAdmin { try fillForAdmin(&view.extensions, from: row, host: host) }
         view.userData = row.text("user_data")
+        if view.state != .error, let condition = row.text("fault").flatMap(GuestCondition.init(rawValue:)) {
+            view.show(condition, since: row.moment("fault_at") ?? .blank)
+        }
         return view
     }
 

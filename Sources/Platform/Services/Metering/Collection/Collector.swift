@@ -135,6 +135,7 @@ struct Collector: Sendable {
             let own: [Sample] = [
                 ("cpu", "ns", Double(guest.cpuNanoseconds)), ("memory.resident", "MiB", Double(guest.usedMemoryMiB)),
                 ("uptime", "s", Double(guest.uptimeSeconds)),
+                ("memory.usage", "MiB", guest.guestUsedMemoryMiB.map { Double($0) }),
                 ("cpu_util", "%", percent.map { min(100, ($0 * 100).rounded() / 100) }),
             ]
             try add(own, to: server, at: now, in: rows)
