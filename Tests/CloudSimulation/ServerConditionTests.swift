@@ -23,7 +23,9 @@ final class ServerConditionTests {
     deinit { cloud.close() }
 
     private func pass(_ seconds: Int) { cloud.time.run(upTo: .seconds(seconds)) }
-    private func shown() throws -> JSONValue { try #require(try cloud.send("compute", "GET", "v2.1/servers/\(id)")["server"]) }
+    private func shown() throws -> JSONValue {
+        try #require(try cloud.send("compute", "GET", "v2.1/servers/\(id)")["server"])
+    }
     private func condition() throws -> String? { try shown()["fault"]?["details"]?.string }
 
     private func findings() throws -> [Finding] {

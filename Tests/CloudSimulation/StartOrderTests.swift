@@ -45,7 +45,9 @@ struct StartOrderTests {
     @Test func aStartThatHangsHoldsOthersUpForALimitedTime() {
         let down = [server("web", of: "p"), server("db", of: DatabaseProject.of("p"))]
         var queue = StartQueue()
-        let released = (0..<200).first { queue.waiting(among: down, at: Int64($0) * Moment.second) { _ in true }.isEmpty }
+        let released = (0..<200).first {
+            queue.waiting(among: down, at: Int64($0) * Moment.second) { _ in true }.isEmpty
+        }
         #expect(released == 90)
     }
 

@@ -63,7 +63,9 @@ class ConditionTests(unittest.TestCase):
             return self.api("GET", f"servers/{self.guest.id}/diagnostics")["memory_details"]["used"]
 
         def resident():
-            return int(re.search(r"VmRSS:\s*(\d+)", pathlib.Path(f"/proc/{self.guest.qemu}/status").read_text())[1]) >> 10
+            return (
+                int(re.search(r"VmRSS:\s*(\d+)", pathlib.Path(f"/proc/{self.guest.qemu}/status").read_text())[1]) >> 10
+            )
 
         eventually(lambda: used() < 80, "the guest reports that it is idle")
         self.shell("mkdir -p /ram; mount -t tmpfs -o size=130m none /ram; head -c 125829120 /dev/zero >/ram/file")

@@ -45,7 +45,9 @@ class FaultyGuest:
     def findings(self):
         """The problems of `doctor` that name the server."""
         report = json.loads(ringfort("doctor", "--json", "--data", self.cloud.data, check=False).stdout)
-        return [one["check"] for one in report["findings"] if one["severity"] == "problem" and self.id in one["message"]]
+        return [
+            one["check"] for one in report["findings"] if one["severity"] == "problem" and self.id in one["message"]
+        ]
 
     def wait_until_well(self):
         eventually(lambda: self.condition() is None, "the condition ends", BOOT_SECONDS)
@@ -72,7 +74,9 @@ class FaultyGuest:
 
     def panic(self, reboots):
         panics = self.api.console_log(self.id).count("Kernel panic")
-        self.start_in_guest(f"echo {-1 if reboots else 0} >/proc/sys/kernel/panic; sleep 1; echo c >/proc/sysrq-trigger")
+        self.start_in_guest(
+            f"echo {-1 if reboots else 0} >/proc/sys/kernel/panic; sleep 1; echo c >/proc/sysrq-trigger"
+        )
         eventually(lambda: self.api.console_log(self.id).count("Kernel panic") > panics, "it panics", BOOT_SECONDS)
 
     @contextlib.contextmanager

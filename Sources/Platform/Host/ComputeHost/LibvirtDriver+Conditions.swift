@@ -54,7 +54,9 @@ extension LibvirtDriver {
 
     /// A guest that reports its memory is alive. That shows a reboot which has happened while the node was stopped.
     func noticeReboot(of record: GuestRecord, reportedAt: Int) {
-        guard let panickedAt = record.panickedAt, reportedAt > panickedAt + DomainXML.memoryReportSeconds else { return }
+        guard let panickedAt = record.panickedAt, reportedAt > panickedAt + DomainXML.memoryReportSeconds else {
+            return
+        }
         state.withLock { state in
             state.reset.insert(record.id)
             state.changed.insert(record.id)

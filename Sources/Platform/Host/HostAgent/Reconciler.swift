@@ -51,7 +51,8 @@ final class Reconciler: Sendable {
     }
 
     private static func shouldRun(_ state: ServerState, _ power: ServerPower) -> Bool {
-        [.active, .paused, .rescued].contains(state) || state == .resized && [.running, .paused, .crashed].contains(power)
+        [.active, .paused, .rescued].contains(state)
+            || state == .resized && [.running, .paused, .crashed].contains(power)
     }
 
     private static func differs(_ guest: GuestStatus?, from server: GuestSummary) -> Bool {
@@ -99,7 +100,8 @@ final class Reconciler: Sendable {
         // The host was lost during a resume, which had used up the saved memory.
         let wasResumed = server.state == .suspended && guest?.state == .crashed
         var failure, deviceFailure: (any Error)?
-        if shouldRun(server.state, server.power) || wasResumed, guest?.state ?? .crashed == .crashed || wasNotRestarted {
+        if shouldRun(server.state, server.power) || wasResumed, guest?.state ?? .crashed == .crashed || wasNotRestarted
+        {
             agent.logger.notice(
                 "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
             do { try driver.start(agent.control.specification(of: server)) } catch { failure = error }

@@ -11,7 +11,8 @@ package enum GuestCondition: String, Sendable, Codable, CaseIterable {
     package var message: String {
         switch self {
         case .outOfSpace: "The guest is paused, because the store has no room for its writes. It resumes when there is."
-        case .panicked: "The guest's kernel has panicked. See its console log, and reboot it hard unless it reboots itself."
+        case .panicked:
+            "The guest's kernel has panicked. See its console log, and reboot it hard unless it reboots itself."
         case .crashed: "The guest's process has ended, or its host has restarted. The host starts it again."
         case .hypervisorUnavailable: "The hypervisor does not respond, so the state of the guest is unknown."
         case .hostUnreachable: "The host does not respond, so the state of the guest is unknown."

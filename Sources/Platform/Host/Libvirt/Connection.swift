@@ -47,7 +47,9 @@ package final class Connection: @unchecked Sendable {
         }
         let reboot: Reboot = { _, domain, context in Receiver.pass(.reset, of: domain, to: context) }
         // In the order of virDomainEventID, which also says how libvirt calls each.
-        let handlers = [unsafeBitCast(lifecycle, to: UnsafeRawPointer.self), unsafeBitCast(reboot, to: UnsafeRawPointer.self)]
+        let handlers = [
+            unsafeBitCast(lifecycle, to: UnsafeRawPointer.self), unsafeBitCast(reboot, to: UnsafeRawPointer.self),
+        ]
         for (id, handler) in handlers.enumerated() {
             let receiver = Unmanaged.passRetained(Receiver(changed)).toOpaque()
             let callback = register(pointer, nil, Int32(id), handler, receiver) {

@@ -16,7 +16,9 @@ package final class EventRelay: Sendable {
         let concerns: @Sendable (JSONValue) -> Bool
         let record: @Sendable (JSONValue) throws -> Void
 
-        package init(concerns: @escaping @Sendable (JSONValue) -> Bool, record: @escaping @Sendable (JSONValue) throws -> Void) {
+        package init(
+            concerns: @escaping @Sendable (JSONValue) -> Bool, record: @escaping @Sendable (JSONValue) throws -> Void
+        ) {
             self.concerns = concerns
             self.record = record
         }

@@ -84,7 +84,8 @@ package final class CloudAssembly: Sendable {
         }
         let events = try afterServices.start("events") {
             try EventPost(
-                database: tables.path(EventRelay.databaseName), node: member.map.nodeID, host: places.host, world: world,
+                database: tables.path(EventRelay.databaseName), node: member.map.nodeID, host: places.host,
+                world: world,
                 logger: logger, broker: { [weak proxy] in proxy?.cloudBroker },
                 queues: { [weak proxy] in proxy?.cloudBrokerQueues ?? .transient })
         } stop: {

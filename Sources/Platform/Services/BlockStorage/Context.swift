@@ -19,7 +19,8 @@ final class Context: Sendable {
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
         let work: LongWork = { queue, job in
             if queue.hasPrefix(VolumeOperations.targetPrefix), let work = configuration.workAtTarget {
-                return work(String(queue.dropFirst(VolumeOperations.targetPrefix.count).prefix { $0 != " " }))(queue, job)
+                return work(String(queue.dropFirst(VolumeOperations.targetPrefix.count).prefix { $0 != " " }))(
+                    queue, job)
             }
             let copies = queue.hasPrefix(VolumeOperations.copyingPrefix)
             (copies ? configuration.copying : configuration.work)(queue, job)

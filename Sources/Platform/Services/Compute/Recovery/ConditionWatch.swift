@@ -56,7 +56,9 @@ final class ConditionWatch: Sendable {
 
     private func overdue() throws -> [Heartbeat] {
         let all = try context.read { try $0.rows("SELECT name, node_id, updated_at FROM compute_host ORDER BY name") }
-            .map { Heartbeat(host: try $0.value("name"), nodeID: try $0.value("node_id"), time: try $0.value("updated_at")) }
+            .map {
+                Heartbeat(host: try $0.value("name"), nodeID: try $0.value("node_id"), time: try $0.value("updated_at"))
+            }
         let now = Int64(context.world.monotonic.nanoseconds / 1000)
         return state.withLock { state in
             let known = now - (exchange(&state.lastPass, with: now) ?? now) > Self.maxGap ? [:] : state.heartbeats

@@ -19,7 +19,8 @@ extension StartOrder {
 
     static func check(_ metadata: [String: String]) throws {
         for (key, range) in ranges where metadata[key] != nil && value(key, in: metadata) == nil {
-            throw Fault.invalid("The metadata \(key) is a whole number from \(range.lowerBound) to \(range.upperBound).")
+            throw Fault.invalid(
+                "The metadata \(key) is a whole number from \(range.lowerBound) to \(range.upperBound).")
         }
     }
 
