@@ -1,7 +1,7 @@
 """Cuts the power of the machine that has the database's primary, in a cloud of three, and times the recovery.
 
 The machine also has a guest and the virtual IP. A second guest on another machine writes to its volume and is pinged.
-With --outside, the rounds are repeated with a broker, Vault, LDAP, mail and a backup target that are dead, and then hung.
+--outside repeats the rounds with a broker, Vault, LDAP, mail and a backup target that are dead, and then hung.
 """
 
 import argparse
@@ -79,7 +79,7 @@ def report_memory(cloud: Any) -> None:
 
 
 def compare_outages(cloud: Any, guests: Any, plain: list[list[float]]) -> None:
-    """Prints the time until the lost guest boots, as a multiple of that with no outside service set. The target is 1.2."""
+    """Compares the time until the lost guest boots with that while no outside service is set. The target is 1.2."""
     with contextlib.ExitStack() as cleanups:
         broker = Broker(cloud.scratch, free_port())
         cleanups.callback(broker.stop)

@@ -22,7 +22,8 @@ extension LibvirtDriver {
                 : "Read the logs in \(configuration.directory). The node restarts a libvirtd that hangs, and guests keep "
                     + "running.")
         let libvirt = HealthCheck(
-            "libvirt", impact: .hypervisor, every: .seconds(2), grace: .seconds(5), notes: kvmNotes(isTypeChosen),
+            "libvirt", impact: .hypervisor, every: .seconds(2), grace: .seconds(5),
+            notes: configuration.kvmNotes(isTypeChosen),
             failure: failure
         ) { [self] _ in
             state.withLock { $0.askedAt = .now }
@@ -53,21 +54,6 @@ extension LibvirtDriver {
         }
     }
 
-    private func kvmNotes(_ isTypeChosen: Bool) -> [Finding] {
-        let fix =
-            "Enable virtualization (VT-x or AMD-V) in the firmware, or nested virtualization if this is a virtual "
-            + "machine, so that /dev/kvm exists. Then restart the node. To accept emulation, set RINGFORT_VIRT_TYPE=qemu."
-        switch configuration.virtType {
-        case .qemu where !isTypeChosen:
-            return [
-                .note("emulation", "KVM is not available, so servers are emulated and run many times slower.", fix: fix)
-            ]
-        case .kvm where HostConfiguration.VirtType.detected != .kvm:
-            return [.problem("kvm-missing", "--virt-type is kvm, but this machine has no KVM.", fix: fix)]
-        case .kvm, .qemu, .test: return []
-        }
-    }
-
     private func exportFindings() -> [Finding] {
         let records = state.withLock { Array($0.records.values) }
         let broken = records.compactMap { record in deadExports(of: record).first.map { (guest: record.id, disk: $0) } }
@@ -81,5 +67,22 @@ extension LibvirtDriver {
                 "Fix the store's findings, and read \(export.base).log. Then run `openstack server reboot --hard` if a "
                 + "server does not come back by itself.")
         return [finding.because(export.lastLine)]
+    }
+}
+
+extension HostConfiguration {
+    fileprivate func kvmNotes(_ isTypeChosen: Bool) -> [Finding] {
+        let fix =
+            "Enable virtualization (VT-x or AMD-V) in the firmware, or nested virtualization if this is a virtual "
+            + "machine, so that /dev/kvm exists. Then restart the node. To accept emulation, set RINGFORT_VIRT_TYPE=qemu."
+        switch virtType {
+        case .qemu where !isTypeChosen:
+            return [
+                .note("emulation", "KVM is not available, so servers are emulated and run many times slower.", fix: fix)
+            ]
+        case .kvm where VirtType.detected != .kvm:
+            return [.problem("kvm-missing", "--virt-type is kvm, but this machine has no KVM.", fix: fix)]
+        case .kvm, .qemu, .test: return []
+        }
     }
 }

@@ -15,12 +15,12 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Rings when a guest has changed or the driver closes.
     let wakeup = Wakeup()
     let state = Mutex(State())
-    let startedAt = ContinuousClock.now
     private let link = Mutex<Connection?>(nil)
     /// Rings when a guest is no longer busy.
     private let released = Wakeup()
 
     struct State {
+        let startedAt = ContinuousClock.now
         var records: [String: GuestRecord] = [:]
         /// The guests that a call is changing.
         var busy: Set<String> = []

@@ -51,6 +51,16 @@ struct GuestRecord: Equatable, Sendable {
         return phase == .off || domain == .shutDown ? .shutOff : .crashed
     }
 
+    /// `nil` if the guest works, or is not meant to run.
+    func condition(in power: PowerState, waitsForSpace: Bool) -> GuestCondition? {
+        switch power {
+        case .crashed: .crashed
+        case .running where waitsForSpace: .outOfSpace
+        case .running, .paused: panickedAt == nil ? nil : .panicked
+        case .suspended, .shutOff, .incoming, .migrated: nil
+        }
+    }
+
     var json: JSONValue {
         JSONValue(fields: [
             "version": Self.version, "phase": phase, "defaults": defaults, "disks": disks, "interfaces": interfaces,

@@ -97,6 +97,6 @@ package struct ServerReports {
     }
 
     private static func status(of server: ServerView) -> String {
-        server.task.map { "\(server.status) (\($0.rawValue))" } ?? server.status
+        (server.task?.rawValue ?? server.fault?.details).map { "\(server.status) (\($0))" } ?? server.status
     }
 }
