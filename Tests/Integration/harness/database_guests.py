@@ -18,8 +18,10 @@ USER, PASSWORD, DATABASE = "app", "a-password-to-look-for", "shop"
 class Client:
     """Runs an engine's command line client. The table `numbers` has the transactions that tests count."""
 
-    def __init__(self, address, user=USER, password=PASSWORD, database=DATABASE):
+    def __init__(self, address, user=USER, password=PASSWORD, database=DATABASE, authority=None):
+        """With the file of an authority, it demands TLS and verifies the certificate."""
         self.address, self.user, self.password, self.database = address, user, password, database
+        self.authority = authority
 
     def start(self, **streams):
         command, variables = self.command()
@@ -63,6 +65,8 @@ class PostgreSQL(Client):
     def command(self):
         variables = {"PGHOST": self.address, "PGUSER": self.user, "PGPASSWORD": self.password}
         variables |= {"PGDATABASE": self.database, "PGCONNECT_TIMEOUT": "60", "PGCLIENTENCODING": "UTF8"}
+        if self.authority:
+            variables |= {"PGSSLMODE": "verify-full", "PGSSLROOTCERT": str(self.authority)}
         return ["psql", "-XAtqw", "-v", "ON_ERROR_STOP=1"], variables
 
     def add_mebibytes(self, count, seconds=BOOT_SECONDS):
@@ -77,7 +81,8 @@ class MariaDB(Client):
     schema = "CREATE TABLE numbers (n int); CREATE TABLE bulk (b longblob);"
 
     def command(self):
-        options = ["--no-defaults", "-NBnr", "--default-character-set=utf8mb4", "--connect-timeout=60", "--skip-ssl"]
+        options = ["--no-defaults", "-NBnr", "--default-character-set=utf8mb4", "--connect-timeout=60"]
+        options += [f"--ssl-ca={self.authority}", "--ssl-verify-server-cert"] if self.authority else ["--skip-ssl"]
         target = [f"--host={self.address}", f"--user={self.user}", f"--database={self.database}"]
         return ["mariadb", *options, "--skip-reconnect", *target], {"MYSQL_PWD": self.password}
 
@@ -94,7 +99,8 @@ class Redis(Client):
     insert, select = "SADD numbers {}", "SMEMBERS numbers"
 
     def command(self):
-        return ["redis-cli", "-h", self.address, "--user", self.user], {"REDISCLI_AUTH": self.password}
+        tls = ["--tls", "--cacert", self.authority, "-p", "6380"] if self.authority else []
+        return ["redis-cli", *tls, "-h", self.address, "--user", self.user], {"REDISCLI_AUTH": self.password}
 
     def is_error(self, output):
         # The client exits with 0, and ends an error with an empty line.

@@ -10,6 +10,7 @@ from agent.volume import MOUNT
 USER = 100
 DATA = f"{MOUNT}/engine"
 RUN = "/run/engine"
+CERTIFICATE, KEY = f"{RUN}/certificate.pem", f"{RUN}/key.pem"
 MEMORY_BYTES = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
 # A request must be answered within a minute.
 QUERY_SECONDS = 50
@@ -38,6 +39,14 @@ class Engine:
         self.is_writable = True
         # The address to replicate from. It is empty for a primary, also after it has been demoted.
         self.primary = ""
+        # Whether the files CERTIFICATE and KEY exist.
+        self.has_certificate = False
+        # The directory that gets the files of the log. It is empty unless they are archived.
+        self.outbox = ""
+        # In milliseconds since 1970: every commit until then is in a file that has left the outbox.
+        self.archived_until: int | None = None
+        # While the files in the inbox are replayed: the time to stop at, in milliseconds since 1970.
+        self.recovery_target: int | None = None
 
     def configure(self) -> list[str]:
         """Writes the configuration files, and returns the command that runs the engine in the foreground."""
@@ -59,6 +68,14 @@ class Engine:
 
     def apply(self, changes: JSON) -> None:
         """Changes settings of the running engine, after `configure`. None stands for the default."""
+        raise NotImplementedError
+
+    def reload_certificate(self) -> bool:
+        """Makes the running engine use a new certificate, after `configure`. Returns false if that takes a restart."""
+        raise NotImplementedError
+
+    def begin_recovery(self) -> None:
+        """Makes the next start replay the inbox. `probe` must fail until that is done."""
         raise NotImplementedError
 
     def flush(self) -> None:

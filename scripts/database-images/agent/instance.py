@@ -7,10 +7,11 @@ import threading
 import time
 from collections.abc import Callable
 
-from agent import logs, process
-from agent.engine import DATA, USER, Engine
+from agent import archive, logs, process
+from agent.endpoint import Endpoint
+from agent.engine import CERTIFICATE, DATA, KEY, USER, Engine
 from agent.rules import JSON, Declaration, Refusal
-from agent.volume import Volume, run
+from agent.volume import Volume, replace, run
 
 TEMPLATE = "/usr/share/engine-template"
 MAX_TASKS = 8
@@ -26,6 +27,10 @@ def has_address() -> bool:
         return os.path.exists("/run/has-address") or any(line.split()[3] == "00" for line in addresses)
 
 
+def new_label() -> str:
+    return os.urandom(8).hex()
+
+
 class Instance:
     """Slow work is queued as tasks for the thread, so that `status` is always answered."""
 
@@ -36,6 +41,7 @@ class Instance:
         self.is_ready = False
         self._is_stopped = False
         self._problem = ""
+        self._endpoint = Endpoint()
         self._process: subprocess.Popen[bytes] | None = None
         self._started_with: JSON = {}
         self._backoff = 0.0
@@ -80,7 +86,15 @@ class Instance:
             "root_enabled": found.pop("root_enabled", False),
             "volume": self.volume.usage() if self.volume.is_mounted else None,
             "replication": found or None,
+            "provision": self.state.get("provision", {}).get("label"),
+            "archive": self._archive_status() if self.volume.is_mounted else None,
         }
+
+    def _archive_status(self) -> JSON:
+        # Read before the label, so that the progress of a new archive is never taken for that of the old one.
+        until = self.engine.archived_until
+        label = os.path.basename(self.engine.outbox) or None
+        return {"label": label, "until": until, "now": int(time.time() * 1000), "pending": len(archive.pending())}
 
     @property
     def needs_restart(self) -> bool:
@@ -91,7 +105,7 @@ class Instance:
         )
 
     def configure(self, **fields: object) -> None:
-        """Changes settings or logs. It also works while the engine is down, which a setting may have caused."""
+        """Changes settings, logs or the provision. It also works while the engine is down, as after a bad setting."""
         if self._tasks or not self.state or not self.volume.is_mounted or not self._lock.acquire(timeout=20):
             raise Refusal("wrong_state", "The agent is busy or has no volume.")
         try:
@@ -107,6 +121,12 @@ class Instance:
         finally:
             self._lock.release()
 
+    def provision(self, provision: JSON) -> None:
+        # An archive that has been paused has a gap, so another one begins.
+        resumes = provision["archives"] and not self.state.get("provision", {}).get("archives")
+        fields = {"archive": new_label(), "archive_key": self.state.get("archive_key") or os.urandom(32).hex()}
+        self.configure(provision=provision, **(fields if resumes else {}))
+
     def _floors(self, state: JSON) -> JSON:
         """The highest values so far of the settings that the data may depend on."""
         floors, settings = dict(state.get("floors", {})), state.get("settings", {})
@@ -116,13 +136,15 @@ class Instance:
         return floors
 
     def _apply(self, state: JSON) -> None:
-        old = self.engine.settings
+        old, provision = self.engine.settings, self.state.get("provision")
         self._load(state)
         if self.is_ready:
             new, parameters = self.engine.settings, self.declaration.parameters
             changed = [name for name in {*old, *new} if old.get(name) != new.get(name)]
             self.engine.configure()
             self.engine.apply({n: new.get(n) for n in changed if not parameters.get(n, {}).get("restart_required")})
+            if provision != state.get("provision") and not self.engine.reload_certificate():
+                self.submit("restart", self.restart)
 
     # Tasks
 
@@ -130,7 +152,8 @@ class Instance:
         if self.volume.find(0) and self.volume.is_formatted():
             self._open()
 
-    def prepare(self, volume_id: str, source: str, settings: JSON, primary: str) -> None:
+    def prepare(self, volume_id: str, source: str, settings: JSON, primary: str, more: JSON) -> None:
+        """`more` may have a "provision" and a "recovery"."""
         if self.state.get("volume_id") == volume_id:
             return
         if self.state or not self.volume.find(ATTACH_SECONDS) or not self.volume.has_id(volume_id):
@@ -144,7 +167,15 @@ class Instance:
             self._initialize()
         secret = found["secret"] if source == "replica" else os.urandom(16).hex()
         state: JSON = {"version": 1, "volume_id": volume_id, "settings": settings, "logs": [], "secret": secret}
-        state["floors"] = self._floors(found)
+        state |= {"floors": self._floors(found), "archive": new_label(), "archive_key": os.urandom(32).hex(), **more}
+        # What a clone has of these belongs to its source.
+        archive.clear(archive.OUTBOX, archive.INBOX)
+        if recovery := more.get("recovery"):
+            if found.get("archive") != recovery["label"]:
+                raise Refusal("failed", "The backup does not belong to the archive.")
+            state["recovery"] = {**recovery, "key": found["archive_key"]}
+            archive.open_inbox(USER, recovery["first"])
+            self.engine.begin_recovery()
         self.volume.save({**state, "is_new": not primary, "is_writable": not primary, "primary": primary})
         self.start()
 
@@ -195,7 +226,9 @@ class Instance:
         """The role is saved first, so that a guest that is killed meanwhile comes back in it."""
         if not self.state or not self.volume.is_mounted:
             raise Refusal("wrong_state", "The volume is not mounted.")
-        self._save(is_writable=is_writable, primary=primary)
+        # An archive has one history, and a promotion begins another.
+        label = new_label() if is_writable and not self.engine.is_writable else self.state.get("archive")
+        self._save(is_writable=is_writable, primary=primary, archive=label)
         self.is_ready = False
 
     def _save(self, **fields: object) -> None:
@@ -209,6 +242,16 @@ class Instance:
         engine.volume_id, engine.secret = state["volume_id"], state["secret"]
         engine.is_writable, engine.primary = state["is_writable"], state["primary"]
         engine.volume_bytes = self.volume.usage()["size_bytes"]
+        provision = state.get("provision", {})
+        if provision:
+            replace(CERTIFICATE, provision["certificate"], USER)
+            replace(KEY, provision["key"], USER)
+        engine.has_certificate = bool(provision)
+        engine.recovery_target = state["recovery"]["time"] if state.get("recovery") else None
+        is_archiving = provision.get("archives") and engine.is_writable
+        engine.outbox = f"{archive.OUTBOX}/{state['archive']}" if is_archiving else ""
+        if engine.outbox:
+            archive.make_directories(USER, archive.OUTBOX, engine.outbox)
 
     # The thread
 
@@ -238,6 +281,7 @@ class Instance:
         now = time.monotonic()
         for name in self.declaration.logs:
             logs.trim(name)
+        self._hold_endpoint()
         if not self._process:
             if self.state and not self._is_stopped and now >= self._next_start:
                 # One exit is forgiven, so that a long crash recovery is not reported as a failure.
@@ -253,9 +297,29 @@ class Instance:
         elif now >= self._next_maintenance:
             self._next_maintenance, self._problem = now + MAINTENANCE_SECONDS, ""
             try:
+                self._limit_outbox()
                 self.engine.maintain()
             except (Refusal, OSError) as error:
                 logs.note(f"Maintenance has failed: {error}")
+
+    def _hold_endpoint(self) -> None:
+        address = self.state.get("provision", {}).get("address", "")
+        try:
+            self._endpoint.hold(address if self.engine.is_writable else "")
+        except (Refusal, OSError) as error:
+            logs.note(f"The primary's address could not be taken: {error}")
+
+    def _limit_outbox(self) -> None:
+        """If the service does not fetch the log, the archive ends before the database runs out of space."""
+        is_full = archive.pending_bytes() > self.engine.volume_bytes // 10
+        if is_full:
+            logs.note("The log has not been fetched and takes a tenth of the volume. A new archive begins.")
+            self._save(archive=new_label())
+            self.engine.configure()
+            self.engine.apply({})
+        for path in (f"{archive.OUTBOX}/{label}" for label in archive.names(archive.OUTBOX)):
+            if path != self.engine.outbox and (is_full or not archive.names(path)):
+                archive.clear(path)
 
     def _settle(self) -> None:
         """Gives an engine that has begun to answer its role."""
@@ -263,6 +327,9 @@ class Instance:
             self.engine.probe()
         except Refusal:
             return
+        if self.state.get("recovery"):
+            self._save(recovery=None)
+            archive.clear(archive.INBOX)
         if not self.engine.assume_role():
             return self.restart()
         if self.state["is_new"] and self.engine.is_writable:

@@ -39,11 +39,12 @@ def trim(name: str) -> None:
                 old.madvise(mmap.MADV_REMOVE)
 
 
-def read(name: str, cursor: str, limit: int) -> JSON:
+def read(name: str, cursor: str, limit: int, tail: bool) -> JSON:
     epoch, _, digits = cursor.partition(":")
     with open(path(name), "rb") as file:
         size = file.seek(0, os.SEEK_END)
         offset = min(size, max(_first_offset(size), int(digits) if epoch == EPOCH and digits.isdecimal() else 0))
+        offset = max(offset, size - limit) if tail else offset
         data = os.pread(file.fileno(), min(limit, size - offset), offset)
     # A character that the limit cuts is left for the next call.
     content, used = codecs.utf_8_decode(data, "replace", offset + len(data) == size)

@@ -1,10 +1,11 @@
 """The requests of the protocol. All that is the same for every engine is decided here."""
 
+import binascii
 import socket
 from collections.abc import Callable
 
-from agent import logs
-from agent.engine import Account
+from agent import archive, logs
+from agent.engine import USER, Account
 from agent.instance import Instance
 from agent.rules import JSON, Refusal, argument, entries, number, text
 
@@ -13,6 +14,10 @@ MAX_PAGE = 200
 MAX_PAGE_NAMES = 600
 MAX_LOG_BYTES = 32768
 MAX_PAUSE_MS = 30_000
+MAX_PEM_BYTES = 16384
+MAX_NUMBER = 1 << 53
+# The year 9000, in milliseconds since 1970: a recovery replays the whole archive.
+END_OF_TIME = 221_845_392_000_000
 
 
 def address(arguments: JSON) -> str:
@@ -24,6 +29,13 @@ def address(arguments: JSON) -> str:
     return value
 
 
+def file_name(arguments: JSON, name: str) -> str:
+    value = text(arguments.get(name), "A name", 64)
+    if not (value.isascii() and value.isalnum()):
+        raise Refusal("invalid", f"The argument {name} must consist of letters and digits.")
+    return value
+
+
 class Methods:
     def __init__(self, instance: Instance) -> None:
         self.instance, self.engine, self.rules = instance, instance.engine, instance.declaration
@@ -31,6 +43,7 @@ class Methods:
         self.table: dict[str, tuple[str, str, Callable[[JSON], JSON | None]]] = {
             "status": ("", "", lambda _: instance.status()),
             "prepare": ("", "", self.prepare),
+            "provision": ("", "", lambda arguments: instance.provision(self.provision(arguments))),
             "restart": ("", "", lambda _: instance.submit("restart", instance.restart)),
             "stop": ("", "", lambda _: instance.submit("stop", instance.stop)),
             "start": ("", "", lambda _: instance.submit("start", instance.start)),
@@ -40,6 +53,10 @@ class Methods:
             "has_reached": ("replication", "read", self.has_reached),
             "quiesce": ("backup", "read", self.quiesce),
             "resume": ("backup", "", lambda _: instance.volume.thaw()),
+            "read_archive": ("archive", "", self.read_archive),
+            "drop_archive": ("archive", "", self.drop_archive),
+            "get_recovery": ("archive", "", lambda _: {"key": self.recovery()["key"], "number": archive.wanted()}),
+            "write_recovery": ("archive", "", self.write_recovery),
             "list_databases": ("databases", "read", self.list_databases),
             "create_databases": ("databases", "write", self.create_databases),
             "delete_database": ("databases", "write", self.delete_database),
@@ -77,7 +94,29 @@ class Methods:
             raise Refusal("invalid", "The source must be empty, backup or replica.")
         settings = self.rules.settings(argument(arguments, "settings", dict, {}))
         primary = address(arguments) if source == "replica" else ""
-        self.instance.submit("prepare", lambda: self.instance.prepare(volume_id, source, settings, primary))
+        more = {}
+        if given := argument(arguments, "provision", dict, {}):
+            more["provision"] = self.provision(given)
+        if given := argument(arguments, "recovery", dict, {}):
+            self.rules.require("archive")
+            first, time = number(given, "first", MAX_NUMBER), number(given, "time", END_OF_TIME)
+            more["recovery"] = {"label": file_name(given, "label"), "first": first, "time": time}
+        self.instance.submit("prepare", lambda: self.instance.prepare(volume_id, source, settings, primary, more))
+
+    def provision(self, arguments: JSON) -> JSON:
+        """No error may repeat the key."""
+        provision: JSON = {name: argument(arguments, name, str) for name in ("certificate", "key")}
+        if not all(pem.startswith("-----BEGIN ") and len(pem) <= MAX_PEM_BYTES for pem in provision.values()):
+            raise Refusal("invalid", f"The certificate and its key must be PEM of at most {MAX_PEM_BYTES} bytes.")
+        if endpoint := argument(arguments, "address", str, ""):
+            try:
+                socket.inet_pton(socket.AF_INET, endpoint)
+            except (OSError, ValueError):
+                raise Refusal("invalid", "The address must be an IPv4 address.") from None
+        if archives := argument(arguments, "archives", bool, False):
+            self.rules.require("archive")
+        label = text(arguments.get("label"), "A label", 1024)
+        return {**provision, "label": label, "address": endpoint, "archives": archives}
 
     def set_role(self, name: str, is_writable: bool, primary: str = "") -> None:
         self.instance.submit(f"{name} {primary}".strip(), lambda: self.instance.set_role(is_writable, primary))
@@ -92,6 +131,34 @@ class Methods:
         except Refusal as error:
             logs.note(f"The flush before a snapshot has failed: {error}")
         self.instance.volume.freeze(seconds)
+
+    # The archive
+
+    def read_archive(self, arguments: JSON) -> JSON:
+        label, name = argument(arguments, "label", str, ""), argument(arguments, "name", str, "")
+        part = archive.read(label, name, number(arguments, "offset", MAX_NUMBER) if name else 0)
+        return {**part, "key": self.instance.state["archive_key"]}
+
+    def drop_archive(self, arguments: JSON) -> None:
+        archive.drop(file_name(arguments, "label"), file_name(arguments, "name"))
+
+    def recovery(self) -> JSON:
+        recovery: JSON | None = self.instance.state.get("recovery")
+        if not recovery or not self.instance.volume.is_mounted:
+            raise Refusal("not_found", "No recovery is in progress.")
+        return recovery
+
+    def write_recovery(self, arguments: JSON) -> None:
+        self.recovery()
+        index = number(arguments, "number", MAX_NUMBER)
+        if arguments.get("name") is None:
+            return archive.close_inbox(USER, index)
+        try:
+            data = binascii.a2b_base64(argument(arguments, "data", str), strict_mode=True)
+        except ValueError:
+            raise Refusal("invalid", "The data must be Base64.") from None
+        offset, more = number(arguments, "offset", MAX_NUMBER), argument(arguments, "more", bool)
+        archive.write(USER, index, file_name(arguments, "name"), offset, data, more)
 
     # Databases
 
@@ -219,5 +286,6 @@ class Methods:
 
     def read_log(self, arguments: JSON) -> JSON:
         name, is_optional = self.log(arguments)
-        part = logs.read(name, argument(arguments, "cursor", str, ""), number(arguments, "limit", MAX_LOG_BYTES))
+        cursor, limit = argument(arguments, "cursor", str, ""), number(arguments, "limit", MAX_LOG_BYTES)
+        part = logs.read(name, cursor, limit, argument(arguments, "tail", bool, False))
         return {**part, "enabled": not is_optional or name in self.instance.state.get("logs", [])}

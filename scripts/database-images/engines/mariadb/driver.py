@@ -8,7 +8,9 @@ from typing import Any
 import pymysql
 from agent import logs
 from agent.engine import (
+    CERTIFICATE,
     DATA,
+    KEY,
     LOCK_SECONDS,
     MEMORY_BYTES,
     PROBE_SECONDS,
@@ -104,6 +106,7 @@ class Driver(Engine):
             "skip_slave_start": True,
             "master_retry_count": 0,
             "read_only": not self.is_writable,
+            **({"ssl_cert": CERTIFICATE, "ssl_key": KEY} if self.has_certificate else {}),
         }
         lines = [f"{name} = {literal(value)}\n" for name, value in settings.items()]
         replace(f"{RUN}/my.cnf", "[mariadbd]\n" + "".join(lines), USER)
@@ -140,6 +143,12 @@ class Driver(Engine):
     def apply(self, changes: JSON) -> None:
         values = {name: "DEFAULT" if value is None else literal(value) for name, value in changes.items()}
         query("DO 0", *(f"SET GLOBAL {name} = {value}" for name, value in values.items()))
+
+    def reload_certificate(self) -> bool:
+        if query("SELECT @@have_ssl AS ssl_state")[0]["ssl_state"] != "YES":
+            return False
+        query("FLUSH LOCAL SSL")
+        return True
 
     def maintain(self) -> None:
         files = [file for file in os.scandir(DATA) if file.name.startswith("binlog.0") and file.is_file()]

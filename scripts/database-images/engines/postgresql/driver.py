@@ -3,12 +3,16 @@
 import contextlib
 import os
 import signal
+import time
 from collections.abc import Iterator
 from typing import Any
 
 import psycopg2
+from agent import archive
 from agent.engine import (
+    CERTIFICATE,
     DATA,
+    KEY,
     LOCK_SECONDS,
     MEMORY_BYTES,
     PROBE_SECONDS,
@@ -36,6 +40,33 @@ SESSION = (
     f" -c standard_conforming_strings=on -c default_transaction_read_only=off -c lock_timeout={LOCK_SECONDS}s"
 )
 POSITION = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END"
+# With the service's 10 seconds between two looks at the outbox, a commit is archived within a minute.
+ARCHIVE_SECONDS = 30
+# A segment starts with a header of this many bytes.
+SEGMENT_HEADER = 40
+# archive_command: OUTBOX NAME PATH. An archive has one timeline, so it needs only segments.
+ARCHIVE = """set -e
+case $2 in *.*) exit 0 ;; esac
+gzip -1 <"$3" >"$1/.part"
+sync "$1/.part"
+mv "$1/.part" "$1/$2"
+sync "$1"
+"""
+# restore_command: NAME PATH. It waits for the segment, until it knows that none will come.
+EXHAUSTED = f"{archive.INBOX}/exhausted"
+RESTORE = f"""
+case $1 in *.*) exit 1 ;; esac
+cd {archive.INBOX}/files || exit 255
+while :; do
+    test -e ../end && ended=yes
+    read -r _ last <../last || exit 255
+    for file in *; do test "$file" '<' "$1" && rm -f "$file"; done
+    if test -e "$1"; then gzip -d <"$1" >"{DATA}/$2" && exit 0 || exit 255; fi
+    test "$1" '>' "$last" || exit 1
+    if test "$ended"; then touch {EXHAUSTED}; exit 1; fi
+    usleep 50000
+done
+"""
 
 
 def identifier(name: str) -> str:
@@ -83,6 +114,13 @@ def with_password(statement: str, password: str) -> None:
 class Driver(Engine):
     stop_signal = signal.SIGINT
 
+    def __init__(self) -> None:
+        super().__init__()
+        # The segments that are not archived yet: since when each is waited for, and the time that it completes.
+        self.unarchived: dict[str, tuple[float, int]] = {}
+        # The transactions as last seen, the segment that had their commits, and the last one put into the outbox.
+        self.transactions = self.segment = self.last_archived = ""
+
     def configure(self) -> list[str]:
         tenth = self.volume_bytes // 10 >> 20
         source = f"host={self.primary} user={REPLICATION} password={self.secret} connect_timeout=10"
@@ -100,11 +138,42 @@ class Driver(Engine):
             "recovery_init_sync_method": "syncfs",
             "wal_retrieve_retry_interval": 1000,
             "primary_conninfo": source if self.primary else "",
+            "ssl": self.has_certificate,
+            "ssl_cert_file": CERTIFICATE,
+            "ssl_key_file": KEY,
+            "archive_mode": "on",
+            "archive_command": f"sh {RUN}/archive {self.outbox} %f %p" if self.outbox else "true",
+            "archive_timeout": ARCHIVE_SECONDS if self.outbox else 0,
+            **self.recovery_settings(),
         }
         lines = [f"{name} = {literal(str(value))}\n".replace("\\", "\\\\") for name, value in settings.items()]
         replace(f"{RUN}/postgresql.conf", "".join(lines), USER)
-        replace(f"{RUN}/hba.conf", ACCESS, USER)
+        for name, content in (("hba.conf", ACCESS), ("archive", ARCHIVE), ("restore", RESTORE)):
+            replace(f"{RUN}/{name}", content, USER)
         return ["/usr/lib/postgresql/15/bin/postgres", "-D", DATA, f"--config-file={RUN}/postgresql.conf"]
+
+    def recovery_settings(self) -> JSON:
+        """With a target, PostgreSQL exits if the log ends before a later commit, also because of a gap or damage.
+
+        Only if it has asked for a segment after the last one does the next start go without the target.
+        """
+        if self.recovery_target is None:
+            return {}
+        seconds, milliseconds = divmod(self.recovery_target, 1000)
+        target = time.strftime(f"%Y-%m-%d %H:%M:%S.{milliseconds:03}+00", time.gmtime(seconds))
+        return {
+            "restore_command": f"sh {RUN}/restore %f %p",
+            "recovery_target_time": "" if os.path.exists(EXHAUSTED) else target,
+            "recovery_target_timeline": "current",
+            "recovery_target_action": "promote",
+            "recovery_prefetch": "off",
+            "hot_standby": False,
+        }
+
+    def begin_recovery(self) -> None:
+        archive.clear(f"{DATA}/standby.signal")
+        # PostgreSQL removes it when it is done.
+        replace(f"{DATA}/recovery.signal", "", USER)
 
     def before_start(self) -> None:
         # The process id in it may belong to another process by now.
@@ -139,6 +208,34 @@ class Driver(Engine):
             if name in changes:
                 raise Refusal("invalid", f"PostgreSQL does not accept the value of {name}.")
         query("SELECT pg_reload_conf()")
+
+    def reload_certificate(self) -> bool:
+        """`apply` has done it."""
+        return True
+
+    def maintain(self) -> None:
+        """Finds out until when the archive has every commit."""
+        if not self.outbox:
+            return
+        now, transactions, current, last = query(
+            "SELECT (extract(epoch FROM now()) * 1000)::bigint, pg_current_snapshot()::text,"
+            f" pg_walfile_name(pg_current_wal_insert_lsn() - {SEGMENT_HEADER}), last_archived_wal"
+            " FROM pg_stat_archiver",
+            seconds=PROBE_SECONDS,
+        )[0]
+        if transactions != self.transactions:
+            self.transactions, self.segment = transactions, current
+        self.last_archived = max(self.last_archived, last or "")
+        # A commit takes its time a moment before others see it.
+        self.unarchived[self.segment] = self.unarchived.get(self.segment, (time.monotonic(), 0))[0], now - 1000
+        waiting = archive.names(self.outbox)
+        for segment, (since, until) in sorted(self.unarchived.items()):
+            if segment <= self.last_archived and not (waiting and waiting[0] <= segment):
+                self.archived_until = until
+                del self.unarchived[segment]
+            elif segment == current and time.monotonic() - since > ARCHIVE_SECONDS:
+                # archive_timeout passes over a segment that has only unimportant records.
+                query("SELECT pg_switch_wal()", seconds=PROBE_SECONDS)
 
     def flush(self) -> None:
         query("CHECKPOINT", seconds=PROBE_SECONDS)

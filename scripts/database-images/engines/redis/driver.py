@@ -7,12 +7,14 @@ import socket
 import threading
 from typing import Any
 
-from agent.engine import DATA, MEMORY_BYTES, PROBE_SECONDS, RUN, USER, Account, Engine, unreachable
+from agent.engine import CERTIFICATE, DATA, KEY, MEMORY_BYTES, PROBE_SECONDS, RUN, USER, Account, Engine, unreachable
 from agent.rules import JSON, Refusal
 from agent.volume import replace
 
 # The agent is also the user that replicas sign in as.
 AGENT, ROOT, PORT = "ringfort_agent", "default", 6379
+# Redis cannot serve both kinds of clients on one port.
+TLS = {"tls-cert-file": CERTIFICATE, "tls-key-file": KEY, "tls-auth-clients": "no", "tls-port": "6380"}
 USERS = f"{DATA}/users.acl"
 # Requests and the maintenance both copy users.
 COPYING = threading.Lock()
@@ -93,6 +95,7 @@ class Driver(Engine):
             "masterauth": self.secret,
             "repl-diskless-sync-delay": 0,
             "min-replicas-to-write": self.min_replicas,
+            **(TLS if self.has_certificate else {}),
         }
         quoted = {name: word(value).replace("\\", "\\\\").replace('"', '\\"') for name, value in settings.items()}
         lines = [f'{name} "{value}"\n' for name, value in quoted.items()]
@@ -135,6 +138,10 @@ class Driver(Engine):
     def apply(self, changes: JSON) -> None:
         for name, value in changes.items():
             self.send("CONFIG", "SET", name, word(DEFAULTS[name] if value is None else value))
+
+    def reload_certificate(self) -> bool:
+        self.send("CONFIG", "SET", *(part for pair in TLS.items() for part in pair))
+        return True
 
     def maintain(self) -> None:
         with contextlib.suppress(Refusal):
