@@ -244,7 +244,7 @@ let package = Package(
             "Databases", "Platform/Services/Databases",
             [
                 "Addressing", "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "ServiceAPI",
-                logging,
+                "Access", "Hypervisor", "VirtualDisk", nioCore, logging,
             ]),
         target(
             "Compute", "Platform/Services/Compute",

@@ -3,6 +3,7 @@ import PlatformKit
 import SQL
 import ServiceAPI
 import TestWorld
+import VirtualDisk
 
 @testable import BlockStorage
 @testable import Compute
@@ -17,10 +18,13 @@ final class DatabaseOwner {
 
     var cloud: SimulatedCloud { tenant.cloud }
 
-    init(seed: UInt64) throws {
+    /// With `archives`, primaries archive their logs, and so are backed up without a request.
+    init(seed: UInt64, archives: Bool = false) throws {
+        let capabilities =
+            ["databases", "users", "backup", "replication", "tls", "endpoint"] + (archives ? ["archive"] : [])
         let declaration: JSONValue = [
             "protocol": 1, "name": "model", "version": "1", "port": 5432, "min_ram": 256,
-            "capabilities": ["databases", "users", "backup", "replication"],
+            "capabilities": .array(capabilities.map { .string($0) }), "tls_port": 5433,
         ]
         let properties = [
             JSONMember("hw_guest_channel", "true"), JSONMember("ringfort_datastore", .string(declaration.text)),
@@ -68,6 +72,29 @@ final class DatabaseOwner {
 
     func newInstance(_ fields: JSONValue = [:]) throws -> String { try finished(create(fields)) }
     func newBackup() throws -> String { try finished(backUp(newInstance())) }
+
+    /// One that can be restored to a time.
+    func newArchivedInstance() throws -> String {
+        let id = try newInstance()
+        try cloud.time.run(upTo: .seconds(120)) { try show(id)["archive"]?["restorable_from"]?.string != nil }
+        return id
+    }
+
+    /// Deletes an instance, and returns its item in the trash.
+    func trashed(_ id: String) throws -> JSONValue {
+        try delete(id)
+        try cloud.finishOperations()
+        return try cloud.trash().first { $0.field("resource_id") == id } ?? .null
+    }
+
+    @discardableResult
+    func restoreFromTrash(_ item: JSONValue) throws -> JSONValue {
+        let restored = try cloud.restore(fromTrash: item)
+        doomed.remove(restored.field("resource_id"))
+        return restored
+    }
+
+    func show(_ id: String) throws -> JSONValue { try databases.send("GET", "instances/\(id)")["instance"] ?? .null }
 
     func newPair() throws -> (primary: String, replica: String) {
         let primary = try newInstance()
@@ -121,6 +148,23 @@ final class DatabaseOwner {
         if servers.first?.flavor.id != instance.flavor.id { problems.append("has another flavor than its server") }
         if !databases.engines.isRunning(on: instance.volumeID.text) { problems.append("does not run") }
         if data.isReplica != (instance.replicaOf != nil) { problems.append("has another role than its engine") }
+        return try problems + connectionProblems(of: instance, data)
+    }
+
+    /// Only a primary's port may use its address, and each guest has what it needs to serve that.
+    private func connectionProblems(of instance: Instance, _ data: ModelEngines.Data) throws -> [String] {
+        guard let provision = try databases.read({ try Provision(for: instance, in: $0) }) else { return [] }
+        var problems: [String] = []
+        if provision.isDue(after: data.provision, at: Int(cloud.time.now / 1000)) {
+            problems.append("lacks a certificate")
+        }
+        guard let address = instance.endpoint?.address else { return problems }
+        let users = try cloud.send("networking", "GET", "v2.0/ports").items("ports").filter { port in
+            port.items("allowed_address_pairs").contains { $0.field("ip_address") == address }
+        }
+        if users.map({ $0.field("description") }) != [instance.id.text] || data.endpoint != address {
+            problems.append("is not alone at its address")
+        }
         return problems
     }
 
@@ -145,12 +189,17 @@ final class DatabaseOwner {
             }
             try cloud.finishOperations()
         }
-        for backup in try databases.backups() { try databases.send("DELETE", "backups/\(backup.id)") }
+        try cloud.emptyTrash()
+        for backup in try databases.backups() where !backup.isBase {
+            try databases.send("DELETE", "backups/\(backup.id)")
+        }
         return try cloud.settle {
             let groups = try cloud.send("networking", "GET", "v2.0/security-groups").items("security_groups")
             var found = groups.filter { $0.field("name") != "default" }.map { _ in "a security group is left" }
             found += try cloud.readCompute { try ServerGroup.all(in: $0) }.map { _ in "a server group is left" }
             found += try databases.instances().map { "instance \($0.id) is left: \($0.fault ?? "")" }
+            found +=
+                try databases.read { try Archive.all(in: $0) }.map { _ in "an archive is left" } + databases.logs.names
             return try found + databases.backups().map { "backup \($0.id) is left" } + cloud.leftovers()
         }
     }

@@ -12,7 +12,7 @@ struct DatabaseRandomTests {
 
     @Test(arguments: SimulatedCloud.seeds(quick: 1, full: 20))
     func theInstancesRecover(seed: UInt64) throws {
-        let owner = try DatabaseOwner(seed: seed)
+        let owner = try DatabaseOwner(seed: seed, archives: true)
         defer { owner.databases.close() }
         let (cloud, time) = (owner.cloud, owner.cloud.time)
         _ = try owner.newPair()
@@ -47,7 +47,7 @@ struct DatabaseRandomTests {
         }
         let instance = try cloud.pick(instances)
         let id = instance.id.text
-        switch cloud.time.random(below: instances.count < 4 ? 14 : 12) {
+        switch cloud.time.random(below: instances.count < 4 ? 17 : 14) {
         case 0: try owner.delete(id)
         case 1: try owner.backUp(id)
         case 2: try owner.databases.send("DELETE", "backups/\(cloud.pick(owner.databases.backups()).id)")
@@ -57,7 +57,10 @@ struct DatabaseRandomTests {
         case 6: try owner.act(on: id, "rebuild", ["image_id": .string(owner.tenant.image)])
         case 7, 8: try owner.act(on: id, "promote_to_replica_source")
         case 9...11: try owner.act(on: id, cloud.pick(["restart", "reboot", "reset_status", "stop"]))
-        case 12: try owner.create(["replica_of": .string(id)])
+        case 12: try owner.act(on: id, "restore", ["time": "latest"])
+        case 13: try owner.act(on: id, "restore", ["backup": cloud.pick(owner.databases.backups()).id.stored])
+        case 14: try owner.restoreFromTrash(cloud.pick(cloud.trash()))
+        case 15: try owner.create(["replica_of": .string(id)])
         default: try owner.create(["restorePoint": ["backupRef": cloud.pick(owner.databases.backups()).id.stored]])
         }
     }

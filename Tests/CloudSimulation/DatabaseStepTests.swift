@@ -14,6 +14,7 @@ struct DatabaseStepTests {
     struct Case: Sendable, CustomTestStringConvertible {
         let testDescription, kind: String
         let prepare: @Sendable (DatabaseOwner) throws -> Scenario.Request
+        var archives: Bool { testDescription.hasSuffix("to a time") }
 
         init(
             _ kind: String, _ variant: String = "",
@@ -42,6 +43,35 @@ struct DatabaseStepTests {
         Case("create", "from a backup") { owner in
             let backup = try owner.newBackup()
             return { try owner.create(["restorePoint": ["backupRef": .string(backup)]]) }
+        },
+    ]
+
+    private static let restores: [Case] = [
+        Case("create", "to a time") { owner in
+            let source = try owner.newArchivedInstance()
+            return { try owner.create(["restorePoint": ["instance": .string(source), "time": "latest"]]) }
+        },
+        Case("create", "from the trash") { owner in
+            let id = try owner.newInstance()
+            let (volume, item) = (try owner.instance(id).volumeID, try owner.trashed(id))
+            return {
+                try owner.restoreFromTrash(item)
+                try owner.cloud.finishOperations()
+                // A restore that has failed can be repeated.
+                owner.databases.inject = { _, _ in }
+                if try owner.instance(id).hasFailed { try owner.restoreFromTrash(item) }
+                try owner.cloud.finishOperations()
+                #expect(try owner.instance(id).volumeID == volume && owner.cloud.trash().isEmpty)
+            }
+        },
+        Case("restore", "to a time") { owner in
+            let id = try owner.newArchivedInstance()
+            let volume = try owner.instance(id).volumeID
+            return {
+                try owner.act(on: id, "restore", ["time": "latest"])
+                try owner.cloud.finishOperations()
+                #expect(try owner.cloud.trash().count == (owner.instance(id).volumeID == volume ? 0 : 1))
+            }
         },
     ]
 
@@ -76,11 +106,11 @@ struct DatabaseStepTests {
         },
     ]
 
-    private static let cases = creations + changes + roles
+    private static let cases = creations + restores + changes + roles
 
     @Test(arguments: SimulatedCloud.chosen(cases))
     func anOperationSurvivesAFaultAtEachStep(_ scenario: Case) throws {
-        let owner = try DatabaseOwner(seed: TestRun.seed)
+        let owner = try DatabaseOwner(seed: TestRun.seed, archives: scenario.archives)
         defer { owner.databases.close() }
         try StepFaults.everywhere(in: scenario.kind) { faults in
             let request = try scenario.prepare(owner)

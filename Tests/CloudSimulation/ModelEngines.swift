@@ -12,6 +12,15 @@ final class ModelEngines: @unchecked Sendable {
         var primary: String?
         var position = 0
         var isBroken = false
+        /// The label of its certificate, and the primary's address.
+        var provision, endpoint: String?
+        var archive: ModelArchive
+
+        mutating func provide(_ arguments: JSONValue?) {
+            provision = arguments?["label"]?.string
+            endpoint = arguments?["address"]?.string
+            archive.isEnabled = arguments?["archives"] == true
+        }
     }
 
     private struct Agent {
@@ -30,6 +39,7 @@ final class ModelEngines: @unchecked Sendable {
     /// For how long a boot, or a request that changes the state, takes.
     var delay: () -> Duration = { .milliseconds(100) }
     private var agents: [String: Agent] = [:]
+    private var labels = 0
     private unowned let cloud: SimulatedCloud
 
     init(in cloud: SimulatedCloud) { self.cloud = cloud }
@@ -57,7 +67,15 @@ final class ModelEngines: @unchecked Sendable {
         let result = try serve(request.field("method"), request["arguments"] ?? [:], &agent, disks)
         agents[server] = agent
         guard !cloud.isUnlucky() else { throw silence }
-        return result.map { ["result": $0] } ?? ["error": ["code": "wrong_state", "message": "Not now."]]
+        let code: JSONValue = Self.archiveMethods.contains(request.field("method")) ? "not_found" : "wrong_state"
+        return result.map { ["result": $0] } ?? ["error": ["code": code, "message": "Not now."]]
+    }
+
+    private static let archiveMethods = ["read_archive", "drop_archive", "get_recovery", "write_recovery"]
+
+    private func newLabel() -> String {
+        labels += 1
+        return "label\(labels)"
     }
 
     private var later: Int64 { cloud.time.now + delay().microseconds }
@@ -68,13 +86,24 @@ final class ModelEngines: @unchecked Sendable {
     {
         let volume = disks.first { volumes[$0] != nil }
         if method == "status" { return status(of: agent, volume) }
+        if Self.archiveMethods.contains(method) {
+            guard let volume, !agent.isStopped else { return nil }
+            return volumes[volume]?.archive.serve(method, arguments)
+        }
         guard agent.busyUntil <= cloud.time.now else { return nil }
         switch method {
         case "prepare":
             let id = arguments.field("volume_id")
             guard disks.contains(id) else { return nil }
             let primary = try arguments["primary"]?.string.flatMap(volumeAt)
-            volumes[id] = volumes[id] ?? Data(isReplica: arguments.field("source") == "replica", primary: primary)
+            let archive = ModelArchive(label: newLabel(), recovering: arguments["recovery"]?["first"]?.integer)
+            var data = Data(isReplica: arguments.field("source") == "replica", primary: primary, archive: archive)
+            data.provide(arguments["provision"])
+            volumes[id] = volumes[id] ?? data
+        case "provision":
+            guard let volume, !agent.isStopped else { return nil }
+            volumes[volume]?.provide(arguments)
+            return [:]
         case "start", "restart", "stop": agent.isStopped = method == "stop"
         case "configure", "quiesce", "resume", "create_databases", "create_users": return [:]
         default:
@@ -91,12 +120,16 @@ final class ModelEngines: @unchecked Sendable {
         if agent.isStopped { return ["state": "stopped"] }
         guard let volume, var data = volumes[volume] else { return ["state": "waiting"] }
         if data.isBroken { return ["state": "failed", "message": "broken"] }
+        if data.archive.wanted != nil { return ["state": "busy"] }
+        if !data.archive.hasReplayedWithoutGap { cloud.violations.append("a restore has replayed a broken log") }
+        let archive = data.archive.status(isWritable: !data.isReplica, at: Int(cloud.time.now / 1000))
         // Clients keep writing.
         if !data.isReplica { data.position += 1 }
         volumes[volume] = data
         return [
             "state": "running", "role": data.isReplica ? "replica" : "primary",
             "replication": ["connected": .bool(data.primary != nil), "position": .integer(data.position)],
+            "provision": JSONValue(data.provision), "archive": archive,
         ]
     }
 
@@ -110,6 +143,8 @@ final class ModelEngines: @unchecked Sendable {
 
     private func changeRole(_ method: String, of volume: String, _ arguments: JSONValue) throws {
         if method == "promote", let data = volumes[volume], data.isReplica {
+            let label = newLabel()
+            volumes[volume]?.archive.label = label
             for peer in try peers(volume) {
                 guard let other = volumes[peer], !other.isBroken else { continue }
                 if !other.isReplica, isRunning(on: peer) { cloud.violations.append("a replica set has two primaries") }

@@ -42,6 +42,10 @@ extension SimulatedNode {
                     let input: JSONValue = try row.value("input")
                     guard !newer.contains(input.field("kind")), input["spare"]?.string == nil else { continue }
                     if input["restoration"]?.members != nil { continue }
+                    // That release could not restore a database in place, to a time or from the trash.
+                    if ["old_volume_id", "point", "trash"].contains(where: { input[$0] ?? .null != .null }) {
+                        continue
+                    }
                     // That release could not stop a server by force.
                     if input["kind"]?.string == StopServer.kind, input["is_forced"] == true { continue }
                     let members = (unused.members ?? []).map { JSONMember($0.name, input[$0.name] ?? $0.value) }

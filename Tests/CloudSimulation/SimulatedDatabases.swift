@@ -1,15 +1,20 @@
 import Cryptography
 import Glibc
+import Hypervisor
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 import TestWorld
+import VirtualDisk
 
 @testable import Databases
 
 /// The real database service on each node of a cloud.
 final class SimulatedDatabases: @unchecked Sendable {
     let engines: ModelEngines
+    let logs = MemoryDiskStore()
+    var conditions: [ServerID: GuestCondition] = [:]
     /// Decides what happens at each checkpoint of this service's operations, whose kinds are not unique in the cloud.
     var inject: (Checkpoint, SimulatedNode) throws -> Void = { _, _ in }
     private(set) var services: [String: DatabaseService] = [:]
@@ -37,11 +42,13 @@ final class SimulatedDatabases: @unchecked Sendable {
             try inject(point, node)
         }
         let others = node.services
-        let configuration = DatabaseServiceConfiguration(
+        var configuration = DatabaseServiceConfiguration(
             database: path, nodeID: node.name, hostName: node.name, clusterKey: ClusterKey(secret: [1]),
             service: { others[$0] }, caller: { _ in nil }, publish: { _ in true }, work: process.work,
             probes: process.work, world: world
         ) { _, _, _, _ in throw Fault.invalid("The simulation has no object store.") }
+        configuration.archiveStore = { [logs] in logs }
+        configuration.conditions = { [unowned self] in conditions }
         let service = try DatabaseService(configuration, logger: cloud.logger)
         service.context.operations.listen(to: DatabaseService.signals, service.context.plan)
         cloud.run(service.chores, in: process)

@@ -16,7 +16,8 @@ struct RestoreRuleTests {
     private static let decided: [String: (merged: String, goBack: String)] = [
         "stacks": ("stack definition resource event hook signal accepted_resource loose_trust lease outbox", ""),
         "databases": (
-            "datastore datastore_version configuration_group instance backup workflow lease outbox", "quota"
+            "datastore datastore_version configuration_group instance backup archive authority workflow lease outbox",
+            "quota"
         ),
         "compute": (
             """

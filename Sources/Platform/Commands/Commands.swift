@@ -8,6 +8,7 @@ package var serverCommands: [any ParsableCommand.Type] {
 package var trashCommand: any ParsableCommand.Type { TrashCommand.self }
 package var imageCommand: any ParsableCommand.Type { ImageCommand.self }
 package var projectCommand: any ParsableCommand.Type { ProjectCommand.self }
+package var databaseCommand: any ParsableCommand.Type { DatabaseCommand.self }
 package var kmsCommand: any ParsableCommand.Type { KMSCommand.self }
 
 /// `ringfort volume list` and `delete`

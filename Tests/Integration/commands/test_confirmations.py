@@ -22,6 +22,7 @@ REVERSIBLE = {
     "cloud": "restore",
     "cloud backup": "create",
     "control": "move switch",
+    "database": "certificate",
     "device": "add drain record-health set-class set-path set-weight",
     "encryption": "off on",
     "host": "clean plug remove-guest start-guests stop-guests unplug",

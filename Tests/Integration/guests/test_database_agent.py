@@ -13,7 +13,7 @@ from harness import isolation
 from harness.database_chroots import PREFIX, SECONDS, Machine, make_bridge, run
 from harness.database_guests import DATABASE, PASSWORD, USER, MariaDB, PostgreSQL, Redis
 from harness.guest_channel import AgentError
-from harness.mode import IS_FULL
+from harness.mode import IS_FULL, assert_faster
 from harness.waiting import eventually
 
 ENDPOINTS = (f"{PREFIX}.{number}" for number in itertools.count(200))
@@ -196,7 +196,7 @@ class ArchiveTests(AgentTestCase):
         last, committed = self.now(), time.monotonic()
         self.archive_until(last)
         # The service looks every ten seconds.
-        self.assertLess(time.monotonic() - committed + 10, 60)
+        assert_faster(time.monotonic() - committed + 10, 60, "the last commit is archived")
         # An idle database is known to be complete without further files.
         count, idle = len(self.files), self.now()
         self.archive_until(idle)

@@ -10,6 +10,7 @@ from harness import isolation
 from harness.database_guests import DATABASE, PASSWORD, DatabaseCloud, MariaDB, PostgreSQL, Redis, Writer
 from harness.guests import BOOT_SECONDS, kill_recorded
 from harness.mode import IS_FULL, assert_faster
+from harness.ringfort import ringfort
 from harness.waiting import eventually
 
 # Each writer has its own range of numbers.
@@ -38,11 +39,14 @@ class FirstQueryTests(unittest.TestCase):
         instance = cloud.settle(cloud.begin(Redis))
         client = cloud.client(Redis, instance).wait()
         self.assertEqual(client("SET greeting hello\nGET greeting").split(), ["OK", "hello"])
+        secure = cloud.client(Redis, instance, authority=cloud.authority(instance))
+        self.assertEqual(secure("GET greeting"), "hello")
         self.assertIsNone(cloud.client(Redis, instance, password="wrong").attempt("GET greeting"))
         self.assertEqual([user["Name"] for user in cloud.openstack("user", "list", instance, "-f", "json")], ["app"])
         logs = [*host_files("lib/ringfort/*/console.log"), *host_files("log/qemu/*.log"), cloud.log]
         for file in [*logs, cloud.data / "cloud/databases.db", *cloud.data.glob("cloud/*.db-wal")]:
             self.assertNotIn(PASSWORD.encode(), file.read_bytes(), file)
+            self.assertNotIn(b"PRIVATE KEY", file.read_bytes(), file)
         cloud.delete(instance)
 
 
@@ -57,7 +61,8 @@ class EngineTests:
         cloud.client(cls.engine, cls.instance).wait()(cls.engine.schema)
 
     def client(self, instance=None, **credentials):
-        return cloud.client(self.engine, instance or self.instance, **credentials)
+        instance = instance or self.instance
+        return cloud.client(self.engine, instance, authority=cloud.authority(instance), **credentials)
 
     def writer(self):
         writer = Writer(self.client(), next(FIRST_NUMBERS))
@@ -71,7 +76,9 @@ class EngineTests:
         """Until the guest's next report, the status can be that from before a crash."""
 
         def reported_at():
-            return cloud.instance(self.instance)["service_status_updated"]
+            shown = cloud.instance(self.instance)
+            self.assertNotEqual(shown["status"], "ERROR", "a guest that boots is no error")
+            return shown["service_status_updated"]
 
         last = reported_at()
         eventually(lambda: reported_at() != last, "the guest reports", BOOT_SECONDS, pause=0.5)
@@ -87,8 +94,10 @@ class EngineTests:
         cloud.settle(self.instance)
         second = cloud.back_up(self.instance, "--parent", first)
         writer.wait_for(20).stop()
+        addresses = cloud.instance(self.instance)["ip"]
         cloud.delete(cloud.settle(self.instance))
         type(self).instance = cloud.settle(cloud.begin(self.engine, "--backup", second))
+        self.assertEqual(cloud.instance(self.instance)["ip"], addresses)
         self.assert_has(before)
         self.writer().stop()
         assert_faster(writer.longest_pause(), 1, "the longest pause of the writes")
@@ -105,8 +114,9 @@ class EngineTests:
                     kill_recorded(pid_file)
                 host_files("run/boot")[0].write_text("an earlier boot")
                 cloud.start()
-            self.assert_has(writer.stop())
+            written = writer.stop()
             self.wait_for_report()
+            self.assert_has(written)
             cloud.settle(self.instance)
 
     def test_the_agent_is_reached_after_a_restart_of_the_node(self):
@@ -125,6 +135,7 @@ class EngineTests:
         user = {"name": "late", "password": "secret"}
         cloud.trove("POST", f"instances/{primary}/users", {"users": [user]})
 
+        client = self.client(primary)
         cloud.openstack("instance", "promote", replica)
         for instance in (replica, primary):
             cloud.settle(instance)
@@ -132,6 +143,7 @@ class EngineTests:
         self.assertNotIn("replica_of", cloud.instance(replica))
         type(self).instance = replica
         self.assert_has(writer.stop())
+        self.assertEqual(client.address, self.client().address)
         cloud.trove("GET", f"instances/{replica}/users/late")
         written, former = self.writer().stop(), self.client(primary).wait()
         eventually(lambda: written <= former.numbers(), "the former primary follows", BOOT_SECONDS, pause=1)
@@ -227,6 +239,14 @@ class EngineTests:
 
 class PostgreSQLTests(EngineTests, unittest.TestCase):
     engine, settings = PostgreSQL, [("log_line_prefix", "'; \\ \"# %m"), ("max_connections", 77)]
+
+    def test_a_dropped_table_comes_back(self):
+        eventually(lambda: "restorable_from" in cloud.instance(self.instance)["archive"], "a base", BOOT_SECONDS)
+        written, client = self.writer().stop(), self.client()
+        before = client("""SELECT to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');""")
+        client("SELECT pg_sleep(1); DROP TABLE numbers;")
+        ringfort("database", "restore", self.instance, "--to", before, "--data", cloud.data, timeout=2 * BOOT_SECONDS)
+        self.assertLessEqual(written, client.wait().numbers())
 
 
 class MariaDBTests(EngineTests, unittest.TestCase):

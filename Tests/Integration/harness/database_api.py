@@ -3,6 +3,8 @@
 import copy
 import json
 import threading
+import time
+import uuid
 
 from harness.compute_api import DEADLINE_SECONDS, ComputeAPI
 from harness.guest_channel import AgentError, GuestChannels
@@ -27,6 +29,11 @@ TABLES = {
         {"name": "timeout", "type": "integer", "unit": "ms", "min": -1, "max": 1 << 30, "restart_required": False},
         {"name": "zone", "type": "string", "restart_required": False},
     ],
+}  # fmt: skip
+SECURE = {
+    **TABLES, "name": "secure", "tls_port": 4002, "connection": "secure://USER@{address}:{port}",
+    "capabilities": [*TABLES["capabilities"], "tls", "endpoint", "archive"],
+    "logs": [{"name": "guest", "type": "SYS"}, {"name": "error", "type": "SYS"}],
 }  # fmt: skip
 KEYS = {"protocol": 1, "name": "keys", "version": "1", "port": 4001, "min_ram": 64, "capabilities": []}
 
@@ -110,7 +117,9 @@ class Agent:
         self.state, self.message, self.primary, self.position = "waiting", "", None, 0
         self.is_writable, self.is_full, self.needs_restart, self.root = True, False, False, None
         self.databases, self.users, self.settings = set(), {}, {}
-        self.logs, self.enabled = {"guest": "", "general": ""}, {"guest"}
+        self.logs, self.enabled = {"guest": "", "general": "", "error": ""}, {"guest"}
+        # Files of the log by name, in Base64; and the number of the next one while it recovers.
+        self.given, self.label, self.outbox, self.inbox, self.wanted = {}, uuid.uuid4().hex, {}, {}, None
         # What it has been asked, except for its status; and replacements for methods, with `*` for all.
         self.requests, self.overrides = [], {}
 
@@ -119,15 +128,45 @@ class Agent:
 
     def status(self):
         is_mounted, is_running = self.state in ("running", "failed"), self.state == "running"
+        now = int(time.time() * 1000)
         return {
             "state": self.state, "message": self.message, "role": "primary" if self.is_writable else "replica",
             "restart_required": self.needs_restart, "root_enabled": bool(self.root),
             "volume": {"size_bytes": 1 << 30, "used_bytes": 1 << 28, "full": self.is_full} if is_mounted else None,
             "replication": {"connected": bool(self.primary), "position": str(self.position)} if is_running else None,
+            "provision": self.given.get("label"),
+            "archive": {"label": self.label if self.given.get("archives") and self.is_writable else None, "now": now,
+                        "until": None if self.outbox else now, "pending": len(self.outbox)},
         }  # fmt: skip
 
-    def prepare(self, volume_id, source, settings, primary=None):
+    def prepare(self, volume_id, source, settings, primary=None, provision=None, recovery=None):
         self.state, self.settings, self.primary, self.is_writable = "running", settings, primary, not primary
+        self.given = provision or {}
+        if recovery:
+            self.state, self.wanted = "busy", recovery["first"]
+
+    def provision(self, **given):
+        self.given = given
+
+    def read_archive(self, offset, label=None, name=None):
+        if not self.outbox:
+            raise AgentError("not_found")
+        name = min(self.outbox)
+        return {"label": self.label, "name": name, "key": "ab" * 32, "data": self.outbox[name], "more": False}
+
+    def drop_archive(self, label, name, offset):
+        self.outbox.pop(name, None)
+
+    def get_recovery(self):
+        if self.wanted is None:
+            raise AgentError("not_found")
+        return {"key": "ab" * 32, "number": self.wanted}
+
+    def write_recovery(self, number, offset, data, more, name=None):
+        if name is None:
+            self.state, self.wanted = "running", None
+        else:
+            self.inbox[name], self.wanted = self.inbox.get(name, "") + data, number + (not more)
 
     def start(self):
         self.state, self.needs_restart, self.is_full = "running", False, False
@@ -215,7 +254,7 @@ class Agent:
     def set_log(self, name, enabled):
         (self.enabled.add if enabled else self.enabled.discard)(name)
 
-    def read_log(self, name, limit, cursor=0):
+    def read_log(self, name, limit, cursor=0, tail=False):
         text = self.logs[name][cursor : cursor + limit]
         end = cursor + len(text)
         return {"text": text, "cursor": end, "pending": len(self.logs[name]) - end, "enabled": name in self.enabled}

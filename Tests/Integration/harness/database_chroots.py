@@ -70,7 +70,7 @@ class Machine:
 
     def boot(self):
         agent = pathlib.Path(__file__).with_name("chrooted_agent.py")
-        namespaces = ["nsenter", f"--net=/run/netns/{self.name}", "unshare", "--mount", "--ipc", "--pid", "--kill-child"]
+        namespaces = f"nsenter --net=/run/netns/{self.name} unshare --mount --ipc --pid --kill-child".split()
         self.process = subprocess.Popen(
             [*namespaces, "sh", "-c", BOOT, "-", self.tree, self.volume, agent, self.volume_id],
             stdin=subprocess.PIPE,

@@ -211,6 +211,11 @@ class DatabaseCloud(GuestCloud):
         addresses = self.instance(instance)["addresses"]
         return engine(next(one["address"] for one in addresses if one["type"] == "public"), **credentials)
 
+    def authority(self, instance):
+        file = self.scratch / "databases-ca.pem"
+        file.write_text(self.trove("GET", f"instances/{instance}/certificate")["certificate"]["pem"])
+        return file
+
     def back_up(self, instance, *options):
         backup = self.openstack("backup", "create", "backup", "--instance", instance, *options, "-f", "json")["id"]
 

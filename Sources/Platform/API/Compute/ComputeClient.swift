@@ -18,6 +18,11 @@ package struct ComputeClient: Sendable {
         try unlessMissing { try send("GET", ["servers", id.text]).view(ServerView.self) }
     }
 
+    /// For how many seconds a server's guest has been running. It asks the host. For administrators.
+    package func uptime(of id: ServerID) throws -> Int? {
+        try send("GET", ["servers", id.text, "diagnostics"]).view(GuestDiagnostics.self).uptime
+    }
+
     /// The servers of the caller's project that have a tag.
     package func servers(tagged tag: String) throws -> [ServerView] {
         try send("GET", ["servers", "detail"], query: ServerQuery { $0.tags = [tag] }.parameters).view()

@@ -10,11 +10,19 @@ package struct CreateDatabaseInstanceRequest: Document {
         package init() {}
     }
 
-    /// The backup to restore, by its id or URL.
+    /// The backup to restore, by its id or URL; or an instance, and a time in its archive or `latest`.
     package struct RestorePoint: Document {
-        @Field("backupRef") package var backupRef: String
+        @Field("backupRef") package var backupRef: String?
+        package var instance: DatabaseInstanceID?
+        @Field(.maxLength(40)) package var time: String?
 
         package init() {}
+
+        package func validate(_ coding: Coding) throws {
+            guard (backupRef == nil) != (instance == nil), (instance == nil) == (time == nil) else {
+                throw InvalidField("It must have either backupRef, or instance and time.")
+            }
+        }
     }
 
     /// Where the instance's port is.
@@ -49,6 +57,31 @@ package struct CreateDatabaseInstanceRequest: Document {
     package func validate(_ coding: Coding) throws {
         guard replicaCount == 1 || replicaOf != nil else { throw Fault.invalid("replica_count needs replica_of.") }
     }
+}
+
+/// The action that takes an instance back to one of its backups, or to a time in its archive.
+package struct RestoreDatabaseInstanceRequest: Document {
+    package static let envelope: Envelope = "restore"
+
+    package var backup: DatabaseBackupID?
+    /// With its zone, or `latest`.
+    @Field(.maxLength(40)) package var time: String?
+
+    package init() {}
+
+    package func validate(_ coding: Coding) throws {
+        if (backup == nil) == (time == nil) { throw InvalidField("It must have either backup or time.") }
+    }
+}
+
+/// The action that sets for how long an instance's log is kept.
+package struct ArchiveDatabaseInstanceRequest: Document {
+    package static let envelope: Envelope = "archive"
+
+    /// 0 ends the archiving, and deletes the archive.
+    @Field(.range(0...DatabaseLimits.maxArchiveDays)) package var days: Int
+
+    package init() {}
 }
 
 /// The action that gives an instance another flavor or a larger volume.

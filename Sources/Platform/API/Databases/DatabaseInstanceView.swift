@@ -66,6 +66,26 @@ package struct DatabaseInstanceView: Document {
         package init() {}
     }
 
+    /// How clients connect with TLS.
+    package struct TLS: Document {
+        package var port = 0
+        /// A connection string or a command, which verifies the certificate with the file `ca.pem`.
+        @Field(.omitsNil) package var connection: String?
+
+        package init() {}
+    }
+
+    /// The archive of its log. The times are those of its newest unbroken part, by the database's clock.
+    package struct Archive: Document {
+        package var days = 0
+        @Field([.omitsNil, .time(.secondsWithZone)]) package var restorableFrom: Moment?
+        @Field([.omitsNil, .time(.secondsWithZone)]) package var restorableUntil: Moment?
+        /// Why it lacks recent commits.
+        @Field(.omitsNil) package var problem: String?
+
+        package init() {}
+    }
+
     package static let envelope: Envelope = "instance"
 
     package var id = DatabaseInstanceID.blank
@@ -90,6 +110,8 @@ package struct DatabaseInstanceView: Document {
     @Field(.omitsNil) package var replicating: Bool?
     @Field(.omitsNil) package var replicas: [Peer]?
     @Field(.omitsNil) package var configuration: Configuration?
+    @Field(.omitsNil) package var tls: TLS?
+    @Field(.omitsNil) package var archive: Archive?
     @Field(.omitsNil) package var fault: Failure?
     @Field([.omitsNil, .adminView]) package var serverID: ServerID?
     @Field([.omitsNil, .adminView]) package var volumeID: VolumeID?
@@ -99,6 +121,15 @@ package struct DatabaseInstanceView: Document {
     /// Whether it has no task and takes requests.
     package var isReady: Bool { ["ACTIVE", "RESTART_REQUIRED", "BLOCKED"].contains(status) }
     package var hasFailed: Bool { status == "ERROR" }
+}
+
+/// The certificate of the authority that signs those of a project's instances.
+package struct DatabaseCertificateView: Document {
+    package static let envelope: Envelope = "certificate"
+
+    package var pem = ""
+
+    package init() {}
 }
 
 /// Who can connect to an instance. What a request leaves out stays as it is.

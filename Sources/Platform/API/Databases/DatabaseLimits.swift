@@ -16,6 +16,8 @@ package enum DatabaseLimits {
     /// The same for all projects: fewer than there are request threads.
     package static let allGuestRequests = 12
     package static let publishedLogBytes = 1 << 20
+    /// For how many days the log is archived.
+    package static let (defaultArchiveDays, maxArchiveDays) = (7, 35)
 
     /// Whether a text has no control characters.
     package static func isPlain(_ text: String) -> Bool {

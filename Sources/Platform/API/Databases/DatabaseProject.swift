@@ -3,6 +3,8 @@
 /// There is one for each owner, so that owners share neither backup chunks nor their turns in other services.
 package enum DatabaseProject {
     package static let prefix = "databases-"
+    /// Of the ports that hold the addresses of primaries.
+    package static let endpointName = "database-endpoint"
 
     /// The hidden project of an owner.
     package static func of(_ owner: String) -> String { prefix + owner }

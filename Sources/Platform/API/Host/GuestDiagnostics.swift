@@ -29,7 +29,8 @@ package struct GuestDiagnostics: Document {
     }
 
     private var hypervisor = ""
-    private var uptime, numCpus, numDisks, numNics: Int?
+    var uptime: Int?
+    private var numCpus, numDisks, numNics: Int?
     package var memoryDetails = Memory()
     package var cpuDetails: [CPU] = []
     private var diskDetails: [Disk] = []

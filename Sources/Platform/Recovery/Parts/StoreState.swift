@@ -31,6 +31,7 @@ package enum StoreState {
             "buckets": .part("buckets"), "cloud-backups": .madeAgain, "health": .madeAgain, "inventory": .madeAgain,
             "events": .madeAgain, "left-segments": .madeAgain, "replication": .madeAgain, "transfers": .madeAgain,
             "site": .madeAgain, "spool": .madeAgain, "usage": .part("usage-history"),
+            "database-logs": .withTable("archive"),
         ]
     ]
 

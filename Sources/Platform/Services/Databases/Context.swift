@@ -18,6 +18,10 @@ final class Context: Sendable {
     let box: SealedBox
     /// The instances whose probe is running or waiting on this node.
     let probing = Mutex<Set<DatabaseInstanceID>>([])
+    /// The same for those whose log is being fetched.
+    let fetching = Mutex<Set<DatabaseInstanceID>>([])
+    /// False once no instance has been seen with a condition, so that an idle cloud reads no rows for them.
+    let mayShowConditions = Mutex(true)
     /// By project.
     let guestRequests = Mutex<[String: Int]>([:])
 

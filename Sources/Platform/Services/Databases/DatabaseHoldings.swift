@@ -10,7 +10,7 @@ extension DatabaseService {
         let database = context.database
         let instances = Kind("database", .databases, in: database, table: Instance.table) { item, row, _ in
             let instance = try Instance(row)
-            if [.delete, .promote, .eject].contains(instance.task) { return item.mark(.wait, nil) }
+            if [.delete, .promote, .eject, .restore].contains(instance.task) { return item.mark(.wait, nil) }
             if instance.task == nil, let fault = instance.fault { item.mark(.failed, fault) }
         } remove: { item, purge in
             try purge.send("DELETE", to: "database", "v1.0", "instances", item.id)
@@ -18,8 +18,15 @@ extension DatabaseService {
         let groups = Kind(
             "database configuration", .databases, in: database, table: ConfigurationGroup.table,
             remove: { item, purge in try purge.send("DELETE", to: "database", "v1.0", "configurations", item.id) })
+        let archives = Kind(
+            "database log archive", .databases, in: database, table: Archive.table,
+            remove: { [context] item, purge in
+                guard let archive = try context.read({ try Archive.find(ResourceID(item.id), in: $0) }) else { return }
+                try ArchiveRetention(context: context).delete(archive, while: purge.goesOn)
+            })
         let kinds = [
-            instances, backups, groups, .settings(of: "databases", in: database, Schema.state.projectSettings),
+            instances, archives, backups, groups,
+            .settings(of: "databases", in: database, Schema.state.projectSettings),
         ]
         let uses = ["replica_of", "configuration_id", "backup_id"].map {
             "SELECT 'database' AS kind, id, project_id, \($0) AS used FROM instance WHERE project_id <> ?1"

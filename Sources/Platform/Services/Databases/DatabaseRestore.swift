@@ -1,12 +1,16 @@
 package import PlatformKit
 import SQL
+import ServiceAPI
 
 extension DatabaseService {
-    /// A new cloud gets the backups, from which users create the instances again.
+    /// A new cloud gets the backups, from which users create the instances again, and keeps their addresses for that.
     private static var recovery: RecoverySteps {
         var steps = RecoverySteps(tables: Schema.state.recovered)
+        steps.keyPurposes = [Authority.keyPurpose]
         steps.prepare = { merge, recovery in
-            try recovery.dropOtherProjects(from: "quota", "configuration_group", "instance", "backup", in: merge)
+            try recovery.dropOtherProjects(
+                from: "quota", "configuration_group", "instance", "backup", Authority.table, in: merge)
+            try Authority.recover(in: merge, recovery)
             try recovery.identify("datastore", where: "old.name = new.name", in: merge)
             try recovery.identify(
                 "datastore_version", where: "old.name = new.name AND old.datastore_name = new.datastore_name", in: merge
@@ -16,6 +20,8 @@ extension DatabaseService {
             try merge.define("kept", as: recovery.backups)
             try merge.rows.run(
                 "DELETE FROM backup WHERE status <> 'completed' OR ifnull(volume_backup_id, '') NOT IN kept")
+            try keepAddresses(in: merge, recovery)
+            try merge.rows.run("UPDATE backup SET user_id = '' WHERE user_id = ?", [.text(Backup.baseUser)])
             try recovery.count("backup", as: "database backups", in: merge)
             recovery.useImages(try merge.texts("SELECT image_id FROM instance ORDER BY id"))
             for (test, detail) in [
@@ -30,10 +36,22 @@ extension DatabaseService {
         return steps
     }
 
+    /// A backup gets the addresses that its instance had last, also if it is from before backups recorded them.
+    private static func keepAddresses(in merge: TableMerge, _ recovery: Recovery) throws {
+        for var backup in try Backup.all(in: merge.rows) {
+            guard let instance = try Instance.find(backup.instanceID, in: merge.rows) else { continue }
+            backup.access?.address = instance.formerAddress
+            try backup.update(in: merge.rows)
+            if let port = instance.endpoint?.portID { recovery.ports.insert(port.text) }
+        }
+    }
+
     /// Instances and their backups stay as they are now.
     package static let tables = ServiceTables(migrations: Schema.migrations, state: Schema.state, recovery: recovery) {
         merge, restoration in
         for table in ["datastore", "datastore_version", "configuration_group"] { try merge.unite(table) }
+        try merge.unite(Archive.table)
+        try merge.take(Authority.table)
         try restoration.keepWork(in: merge)
         for (table, kind) in [("instance", "database instance"), ("backup", "database backup")] {
             let rows = try merge.unite(table)

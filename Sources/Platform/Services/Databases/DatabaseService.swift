@@ -1,8 +1,11 @@
 package import Cryptography
+package import Hypervisor
 package import JSON
 package import Logging
 package import PlatformKit
 import SQL
+package import ServiceAPI
+package import VirtualDisk
 
 /// What the database service needs from the node that it runs on.
 package struct DatabaseServiceConfiguration: Sendable {
@@ -25,6 +28,12 @@ package struct DatabaseServiceConfiguration: Sendable {
     let work, probes: LongWork
     let world: World
     let objectStore: ObjectStore
+    /// For the transfers of logs, which must not hold up probes.
+    package var transfers: LongWork
+    /// Where the archives of logs are.
+    package var archiveStore: @Sendable () throws -> any DiskStore = { throw Fault(503, "There is no store.") }
+    /// The servers whose guests do not work, or may not.
+    package var conditions: @Sendable () throws -> [ServerID: GuestCondition] = { [:] }
 
     package init(
         database: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
@@ -43,12 +52,16 @@ package struct DatabaseServiceConfiguration: Sendable {
         self.objectStore = objectStore
         self.work = work
         self.probes = probes
+        transfers = probes
         self.world = world
     }
 }
 
 /// OpenStack's database API (Trove 1.0).
 package final class DatabaseService: Sendable {
+    /// The hidden container of the archives of logs.
+    package static let container = "database-logs"
+
     let context: Context
 
     /// Opens the tables.
@@ -58,7 +71,7 @@ package final class DatabaseService: Sendable {
 
     /// Changes whenever a backup is due.
     package func changeMark() throws -> String {
-        try context.database.changeMark(ignoring: ["instance.health", "instance.probed_at"])
+        try context.database.changeMark(ignoring: ["instance.health", "instance.probed_at", Archive.table])
     }
 
     /// The routes and how errors look.
@@ -98,6 +111,12 @@ package final class DatabaseService: Sendable {
         [
             Chore("database-jobs", everySeconds: 1) { [context] _ in try context.operations.resume(context.plan) },
             Chore("database-monitor", everySeconds: 1) { [context] _ in try Monitor(context: context).probeAllDue() },
+            Chore("database-conditions", everySeconds: 1) { [context] _ in
+                try Monitor(context: context).followConditions()
+            },
+            Chore("database-archives", everySeconds: 20) { [context] in
+                try ArchiveRetention(context: context).run(while: $0)
+            },
             Chore("database-events", everySeconds: 1) { [context] _ in
                 try Outbox.deliver(
                     from: context.database, leases: context.leases, publish: context.configuration.publish)
@@ -105,9 +124,12 @@ package final class DatabaseService: Sendable {
         ]
     }
 
-    /// Operations that are stuck.
+    /// Operations that are stuck, and archives and certificates that are overdue.
     package var healthChecks: [HealthCheck] {
-        [context.operations.healthCheck(of: "database"), .writes(of: "database", to: context.database)]
+        [
+            context.operations.healthCheck(of: "database"), .writes(of: "database", to: context.database),
+            Archiver(context: context).healthCheck, Provision.healthCheck(context),
+        ]
     }
 
     /// Guests keep running. Operations stop after their current step, and go on after the next start or on another node.

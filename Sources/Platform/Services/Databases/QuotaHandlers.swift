@@ -8,7 +8,7 @@ enum Usage {
     static let builtInLimits = ["instances": 10, "volumes": 40, "backups": 50, "ram": Quotas.unlimited]
 
     static func of(_ project: String, in rows: SQLConnection) throws -> [String: Int] {
-        let own = "project_id = ? AND user_id <> '\(OperatorBackup.user)'"
+        let own = "project_id = ? AND user_id NOT IN ('\(OperatorBackup.user)', '\(Backup.baseUser)')"
         var used = ["backups": try Backup.count(where: own, [.text(project)], in: rows)]
         for instance in try Instance.all(where: "project_id = ?", [.text(project)], in: rows) where !instance.hasFailed
         {

@@ -7,7 +7,7 @@ struct Routes {
     /// Stands for the token's project in a path that names none.
     private static let ownProject = "-"
     private static let collections = [
-        "instances", "backups", "configurations", "datastores", "flavors", "limits", "mgmt",
+        "instances", "backups", "configurations", "datastores", "flavors", "limits", "mgmt", "trash",
     ]
 
     /// Lets clients leave the project out of a path.
@@ -21,7 +21,8 @@ struct Routes {
             ContentHandlers(context: context).routes, LogHandlers(context: context).routes,
             BackupHandlers(context: context).routes, ConfigurationHandlers(context: context).routes,
             DatastoreHandlers(context: context).routes, DatastoreRegistration(context: context).routes,
-            QuotaHandlers(context: context).routes,
+            QuotaHandlers(context: context).routes, RestoreHandlers(context: context).routes,
+            InsightHandlers(context: context).routes,
         ]
         let scoped = groups.joined().map { route in
             var route = route.prefixed("/v1.0/{project}", route.handler)

@@ -4,9 +4,13 @@ extension Schema {
     /// Every table, with its owner and its way back.
     static let state: [StateTables] = [
         StateTables("configuration_group", "backup", owner: .project(), .recovered),
-        StateTables("quota", owner: .projectSetting, .recovered),
+        StateTables("quota", Authority.table, owner: .projectSetting, .recovered),
         StateTables("datastore", "datastore_version", owner: .cloud, .recovered),
         StateTables("instance", owner: .project(), .namedBySteps),
+        StateTables(
+            Archive.table, owner: .project(),
+            .lost(.init("archives of database logs", "their base backups are listed as backups if the target has them"))
+        ),
         StateTables("workflow", "lease", "outbox", owner: .cloud, .madeAgain),
     ]
 }

@@ -42,5 +42,16 @@ enum Schema {
         ALTER TABLE backup ADD COLUMN access TEXT;
         UPDATE backup SET access = (SELECT access FROM instance WHERE instance.id = backup.instance_id);
         """,
+        """
+        CREATE TABLE IF NOT EXISTS authority (
+            project_id TEXT PRIMARY KEY, name TEXT NOT NULL, secret TEXT NOT NULL, certificate TEXT NOT NULL)
+        """,
+        """
+        CREATE TABLE IF NOT EXISTS archive (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, instance_id TEXT NOT NULL, label TEXT NOT NULL,
+            files INTEGER NOT NULL, bytes INTEGER NOT NULL, complete_until INTEGER, clock_offset INTEGER NOT NULL,
+            bases TEXT NOT NULL, first_kept INTEGER NOT NULL, problem TEXT, base_problem TEXT,
+            attempted_at INTEGER NOT NULL, created_at INTEGER NOT NULL)
+        """,
     ]
 }

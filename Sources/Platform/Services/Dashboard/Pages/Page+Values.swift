@@ -14,6 +14,7 @@ extension Page {
     ]
     private static let busyStates: Set = [
         "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
+        "restoring",
         "reserved", "behind", "new", "backup", "promote", "eject", "detach", "upgrade", "image_snapshot",
         "image_backup",
     ]

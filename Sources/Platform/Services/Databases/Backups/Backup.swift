@@ -8,6 +8,16 @@ struct Backup: Owned {
         case deleteFailed = "delete_failed"
     }
 
+    /// Who could connect to its instance, and where.
+    struct Origin: Document {
+        var isPublic = false
+        var allowedCIDRs: [String] = []
+        /// Release 1.0 has not recorded it.
+        @Field(.omitsNil) var address: FormerAddress?
+    }
+
+    /// Stands for the user of the backups that an `Archive` begins with. Lists, quotas and events leave them out.
+    static let baseUser = "archive"
     static let table = "backup"
     static let kind = "Backup"
 
@@ -27,7 +37,9 @@ struct Backup: Owned {
     let createdAt: Int
     var updatedAt: Int
     /// That of the instance at the time. `nil` if it was deleted before backups recorded this.
-    var access: DatabaseAccess?
+    var access: Origin?
+
+    var isBase: Bool { userID == Self.baseUser }
 
     func notification(state: String) -> BackupEvent {
         BackupEvent(
@@ -52,6 +64,17 @@ struct Backup: Owned {
         view.updated = Moment(milliseconds: updatedAt)
         view.fault = fault
         return view
+    }
+}
+
+extension Instance {
+    /// What a backup records. Release 1.0 could not read the address.
+    func origin(_ world: World) -> Backup.Origin {
+        Backup.Origin {
+            $0.isPublic = access.isPublic
+            $0.allowedCIDRs = access.allowedCIDRs
+            $0.address = world.isUpgradeFinished() ? formerAddress : nil
+        }
     }
 }
 

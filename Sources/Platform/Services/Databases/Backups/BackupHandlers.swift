@@ -52,6 +52,8 @@ struct BackupHandlers: Sendable {
         -> PageView<DatabaseBackupView>
     {
         var versions: [DatastoreVersionID: DatastoreVersion] = [:]
+        var filter = filter
+        filter.add("user_id <> ?", [.text(Backup.baseUser)])
         return try call.page(query, where: filter, in: rows) { (backup: Backup) in
             let version = try versions[backup.versionID] ?? .require(backup.versionID, in: rows)
             versions[version.id] = version
@@ -79,7 +81,7 @@ struct BackupHandlers: Sendable {
                 instanceID: instance.id, versionID: version.id,
                 parentID: try parent(request.parentID, isIncremental: request.incremental, of: instance, rows),
                 volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0, createdAt: context.now,
-                updatedAt: context.now, access: instance.access)
+                updatedAt: context.now, access: instance.origin(context.world))
             let header = OperationHeader(for: instance, call.id, context.world)
             try backup.insert(in: rows)
             try instance.begin(header, as: .backup, at: context.now, in: rows)
@@ -102,8 +104,10 @@ struct BackupHandlers: Sendable {
         }
         guard isIncremental else { return nil }
         return try Backup.all(
-            where: "project_id = ? AND instance_id = ? AND status = 'completed' ORDER BY created_at DESC LIMIT 1",
-            [.text(instance.projectID), instance.id.sql], in: rows
+            where: """
+                project_id = ? AND instance_id = ? AND status = 'completed' AND user_id <> ?
+                ORDER BY created_at DESC LIMIT 1
+                """, [.text(instance.projectID), instance.id.sql, .text(Backup.baseUser)], in: rows
         ).first?.id
     }
 
@@ -122,7 +126,7 @@ struct BackupHandlers: Sendable {
     private func delete(_ call: Call) throws -> NoContent {
         try requireDeletableCopies(call)
         try context.start(in: call.scope) { rows in
-            var backup = try call.find(Backup.self, in: rows)
+            let backup = try call.find(Backup.self, in: rows)
             guard backup.status != .deleting else { return [] }
             guard backup.status != .new, backup.status != .saving else {
                 throw Fault(422, "Backup \(backup.id) cannot be deleted because it is running.")
@@ -130,11 +134,7 @@ struct BackupHandlers: Sendable {
             guard try Instance.count(where: "backup_id = ?", [backup.id.sql], in: rows) == 0 else {
                 throw Fault(422, "Backup \(backup.id) cannot be deleted because it is being restored.")
             }
-            backup.status = .deleting
-            backup.updatedAt = context.now
-            try backup.update(in: rows)
-            let header = OperationHeader(instance: backup.instanceID, project: backup.projectID, call.id, context.world)
-            return [DeleteBackup(header: header, backupID: backup.id)]
+            return [try DeleteBackup(beginning: backup, call.id, context, in: rows)]
         }
         return .done
     }

@@ -5,7 +5,7 @@ import ServiceAPI
 /// What an image declares about its engine; see Documentation/formats/database-agent.md.
 struct Engine: StoredValue {
     enum Capability: String {
-        case databases, users, grants, root, backup, replication
+        case databases, users, grants, root, backup, replication, tls, endpoint, archive
         case userHosts = "user_hosts"
     }
 
@@ -30,7 +30,8 @@ struct Engine: StoredValue {
         @Field var name: String
         @Field var version: String
         @Field var capabilities: [String]
-        var rootUser: String?
+        var rootUser, connection: String?
+        var tlsPort: Int?
         var databaseNames, userNames: NameRules?
         var logs = Reported<[Log]>()
         /// Decoded only where they are needed, because there are many.
@@ -66,6 +67,7 @@ struct Engine: StoredValue {
                 "Image \(image.id) speaks version \(declaration.protocolVersion) of the agent protocol, not 1.")
         }
         try FieldOption.range(1...65535).check(port, named: "port", in: .trove)
+        try FieldOption.range(1...65535).check(tlsPort, named: "tls_port", in: .trove)
         try FieldOption.troveName.check(version, named: "version", in: .trove)
         _ = try parameters
     }
@@ -73,6 +75,9 @@ struct Engine: StoredValue {
     var name: String { declaration.name }
     var version: String { declaration.version }
     var port: Int { declaration.port }
+    var tlsPort: Int { declaration.tlsPort ?? port }
+    /// A template with `{address}` and `{port}`.
+    var connection: String? { declaration.connection.map { String($0.prefix(500)) } }
     /// In MiB.
     var minRAM: Int { declaration.minRAM }
     var rootUser: String { declaration.rootUser ?? "root" }

@@ -17,6 +17,7 @@ enum Agent {
     static let start = Command(name: "start")
     static let stop = Command(name: "stop")
     static let restart = Command(name: "restart")
+    static let provision = Change<Provision>(name: "provision")
     static let configure = GuestMethod<Settings, SettingsResult>(name: "configure")
 
     static let listDatabases = GuestMethod<ContentQuery, DatabasePage>(name: "list_databases")
@@ -41,6 +42,16 @@ enum Agent {
     static let demote = Command(name: "demote")
     static let follow = Change<Primary>(name: "follow")
     static let hasReached = GuestMethod<Position, PositionResult>(name: "has_reached", seconds: 20)
+
+    static let readArchive = GuestMethod<ArchiveFile, ArchivePart>(name: "read_archive", seconds: 20)
+    static let dropArchive = Change<ArchiveFile>(name: "drop_archive", seconds: 20)
+    static let getRecovery = GuestMethod<EmptyDocument, RecoveryProgress>(name: "get_recovery", seconds: 20)
+    static let writeRecovery = Change<RecoveryPart>(name: "write_recovery", seconds: 20)
+
+    /// Whether a text can be the label of an archive, or the name of one of its files.
+    static func isName(_ text: String) -> Bool {
+        (1...64).contains(text.utf8.count) && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
+    }
 }
 
 // MARK: Arguments
@@ -55,6 +66,39 @@ extension Agent {
         var source = Source.empty
         var settings = EngineSettings()
         var primary: String?
+        var provision: Provision?
+        var recovery: Recovery?
+    }
+
+    /// Replaces the guest's certificate, the endpoint's address, and whether it archives its log.
+    struct Provision: Document {
+        var label = ""
+        var certificate = ""
+        var key = ""
+        var address: String?
+        var archives = false
+    }
+
+    /// Which archive a restored volume replays, from which file, and up to which time.
+    struct Recovery: Document {
+        var label = ""
+        var first = 0
+        var time: Int?
+    }
+
+    /// A file that waits to be archived. Without a name, it is the oldest.
+    struct ArchiveFile: Document {
+        var label, name: String?
+        var offset = 0
+    }
+
+    /// A part of a file to replay, in Base64. Without a name, there is no such file and the archive ends.
+    struct RecoveryPart: Document {
+        var number = 0
+        var name: String?
+        var offset = 0
+        var data = ""
+        var more = false
     }
 
     /// Replaces all earlier settings.
@@ -81,6 +125,8 @@ extension Agent {
         var name = ""
         var cursor = GuestToken()
         var limit = 0
+        /// The last ones, if more are pending. Agents of release 1.0 ignore it.
+        var tail: Bool?
     }
 
     /// For how long writes are held at most.
@@ -119,6 +165,14 @@ extension Agent {
             var position = GuestToken()
         }
 
+        /// The files of the log, while the volume is mounted. Times are in milliseconds since 1970.
+        private struct Outbox: Document {
+            var label = Reported<String>()
+            var until = Reported<Int>()
+            var now = Reported<Int>()
+            var pending = Reported<Int>()
+        }
+
         @Field var state: State
         private var message = Reported<String>()
         private var role = Reported<String>()
@@ -126,6 +180,8 @@ extension Agent {
         private var rootEnabled = Reported<Bool>()
         private var volume = Reported<Volume>()
         private var replication = Reported<Replication>()
+        private var provision = Reported<String>()
+        private var archive = Reported<Outbox>()
 
         var isReplica: Bool { role.value == "replica" }
         var isConnected: Bool { replication.value?.connected.value == true }
@@ -134,6 +190,16 @@ extension Agent {
         var isRootEnabled: Bool { rootEnabled.value == true }
         var usedBytes: Int? { volume.value?.usedBytes.value.map { min(max(0, $0), DatabaseLimits.volumeSize << 30) } }
         var position: Position { Position { $0.position = replication.value?.position ?? GuestToken() } }
+        var provisionLabel: String? { provision.value.map { String($0.unicodeScalars.prefix(1024)) } }
+        var hasArchiveFiles: Bool { archive.value?.pending.value ?? 0 > 0 }
+
+        /// The archive that the guest writes, until when that is complete, and the guest's time.
+        var archiveProgress: (label: String, until: Int?, now: Int)? {
+            guard let label = archive.value?.label.value, isName(label), let now = archive.value?.now.value,
+                (0..<1 << 43).contains(now)
+            else { return nil }
+            return (label, archive.value?.until.value.map { min(max(0, $0), now) }, now)
+        }
 
         var problem: String {
             let scalars = (message.value ?? "").unicodeScalars.prefix(500).map { $0.value < 32 ? " " : String($0) }
@@ -169,6 +235,21 @@ extension Agent {
         var cursor = GuestToken()
         var pending = Reported<Int>()
         var enabled = Reported<Bool>()
+    }
+
+    /// A part of a file that waits to be archived, in Base64, and the key to encrypt it with.
+    struct ArchivePart: Document {
+        @Field var label: String
+        @Field var name: String
+        @Field var key: String
+        @Field var data: String
+        @Field var more: Bool
+    }
+
+    /// The key of the archive that is being replayed, and the file to send unless the guest has no room.
+    struct RecoveryProgress: Document {
+        @Field var key: String
+        var number: Int?
     }
 
     /// Whether a replica has applied all changes up to a position.

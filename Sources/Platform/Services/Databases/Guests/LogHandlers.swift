@@ -25,6 +25,14 @@ struct LogView: Document {
     var metafile = Null()
 }
 
+/// The end of a log.
+struct LogTailView: Document {
+    static let envelope: Envelope = "log"
+
+    var name = ""
+    var text = ""
+}
+
 /// How far a log has been published.
 struct LogProgress: Document {
     @Field(.omitsUnset) var cursor = GuestToken()
@@ -39,6 +47,7 @@ struct LogHandlers: GuestHandlers {
         [
             route(.get, "/log", "guest_log_list", needs: nil, run: list),
             route(.post, "/log", "guest_log_action", needs: nil, run: act),
+            route(.get, "/log/{name}", "guest_log_show", needs: nil, run: show),
         ]
     }
 
@@ -46,10 +55,21 @@ struct LogHandlers: GuestHandlers {
         try target.engine.logs.map { try GuestLog(context: context, request: target, declared: $0).view() }
     }
 
-    private func act(_ target: GuestCall, _ request: LogRequest) throws -> LogView {
-        guard let declared = target.engine.logs.first(where: { $0.name == request.name }) else {
-            throw Fault.notFound("Log", request.name)
+    private func declared(_ name: String, _ target: GuestCall) throws -> Engine.Log {
+        guard let log = target.engine.logs.first(where: { $0.name == name }) else { throw Fault.notFound("Log", name) }
+        return log
+    }
+
+    /// A log can quote the data, which a reader of the project may not see.
+    private func show(_ target: GuestCall) throws -> LogTailView {
+        guard target.call.isAdmin || target.call.caller?.roles.contains("member") == true else {
+            throw Fault.forbidden("instance:guest_log_show")
         }
+        return try GuestLog(context: context, request: target, declared: declared(target.call["name"], target)).tail()
+    }
+
+    private func act(_ target: GuestCall, _ request: LogRequest) throws -> LogView {
+        let declared = try declared(request.name, target)
         if request.enable, request.disable { throw Fault.invalid("A log cannot be both enabled and disabled.") }
         let switches = request.enable || request.disable
         let isSystem = declared.type == "SYS"
@@ -104,6 +124,22 @@ private struct GuestLog {
         return LogView(
             name: name, type: declared.type, status: status, published: published, pending: pending,
             container: Self.container, prefix: prefix)
+    }
+
+    func tail() throws -> LogTailView {
+        let deadline = context.monotonic + Self.maxMilliseconds
+        var range = Agent.LogRange(name: name, limit: 32768, tail: true)
+        var bytes: [UInt8] = []
+        while context.monotonic < deadline {
+            let result = try request.guest.send(Agent.readLog, range)
+            let text = result.text.value ?? ""
+            bytes = Array((bytes + text.utf8).suffix(range.limit))
+            range.cursor = result.cursor
+            if text.isEmpty || result.pending.value ?? 0 <= 0 {
+                return LogTailView(name: name, text: String(decoding: bytes, as: UTF8.self))
+            }
+        }
+        throw Fault(503, "The guest has not sent the end of the log in time.")
     }
 
     func publish(_ fence: Fence) throws {

@@ -1,3 +1,4 @@
+import Hypervisor
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -11,6 +12,8 @@ struct InstanceEvent: Document {
     var instanceTypeID: FlavorID?
     var volumeSize, instanceSize: Int?
     var datastore: String?
+    /// Of its guest, in `trove.instance.condition`.
+    @Field(.omitsNil) var condition: String?
 }
 
 extension Instance {
@@ -41,8 +44,9 @@ extension Instance {
         view.port = version.engine.port
         view.fault = failure
         if health.reportedAt > 0 { view.serviceStatusUpdated = Moment(milliseconds: health.reportedAt) }
-        var listed = addresses.map { DatabaseInstanceView.Address($0, on: nic.networkID) }
-        if let publicAddress { listed.append(DatabaseInstanceView.Address(publicAddress, on: nil)) }
+        let listed =
+            clientAddresses.map { DatabaseInstanceView.Address($0, on: nic.networkID) }
+            + clientPublicAddresses.map { DatabaseInstanceView.Address($0, on: nil) }
         if !listed.isEmpty {
             view.addresses = listed
             view.ip = listed.map(\.address)
@@ -52,7 +56,31 @@ extension Instance {
             view.volumeID = volumeID
         }
         try addReferences(to: &view, call, rows)
+        view.tls = tlsView
+        if has(.archive), !hasFailed { view.archive = try archiveView(at: probedAt, in: rows) }
         return view
+    }
+
+    private var tlsView: DatabaseInstanceView.TLS? {
+        guard has(.tls), let extras = nic.extras, let address = clientPublicAddresses.first ?? formerAddress.address
+        else { return nil }
+        return DatabaseInstanceView.TLS {
+            $0.port = extras.tlsPort
+            $0.connection = extras.connection?.replacing(
+                "{address}:", with: address.contains(":") ? "[\(address)]:" : "\(address):"
+            )
+            .replacing("{address}", with: address).replacing("{port}", with: "\(extras.tlsPort)")
+        }
+    }
+
+    private func archiveView(at now: Int, in rows: SQLConnection) throws -> DatabaseInstanceView.Archive {
+        let window = try Archive.all(of: id, in: rows).compactMap { try $0.window(in: rows) }.last
+        return try DatabaseInstanceView.Archive {
+            $0.days = archiveDays
+            $0.restorableFrom = window.map { Moment(milliseconds: $0.lowerBound + 999) }
+            $0.restorableUntil = window.map { Moment(milliseconds: $0.upperBound) }
+            $0.problem = try Archiver.problem(of: self, at: now, in: rows)
+        }
     }
 
     private func addReferences(to view: inout DatabaseInstanceView, _ call: Call, _ rows: SQLConnection) throws {
@@ -77,7 +105,7 @@ extension Instance {
     }
 
     private var failure: DatabaseInstanceView.Failure? {
-        let current = isServing ? health.message ?? settingsRefusal : nil
+        let current = isServing ? health.condition?.message ?? health.message ?? settingsRefusal : nil
         guard let message = current ?? fault else { return nil }
         return DatabaseInstanceView.Failure {
             $0.message = message

@@ -1,4 +1,5 @@
 import Addressing
+import Hypervisor
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -9,12 +10,25 @@ struct Instance: Owned {
     enum Task: String, StoredValue {
         case build, reboot, resize, upgrade, backup, promote, eject, detach, update
         case delete = "shutdown"
+        case restore = "restoring"
     }
 
     struct NIC: StoredValue {
         let networkID: NetworkID
         var subnetID: SubnetID?
         var ipAddress: String?
+        var extras: Extras?
+    }
+
+    /// What instances have since release 1.1, once the upgrade is finished. It is stored in the JSON of the column
+    /// `nic`, because release 1.0 would refuse a table with another column.
+    struct Extras: StoredValue {
+        /// Of the instance's own image. Its datastore version may have a newer one by now.
+        var capabilities: [String]
+        var tlsPort: Int
+        var connection: String?
+        var endpoint: Endpoint?
+        var archiveDays: Int?
     }
 
     static let table = "instance"
@@ -29,7 +43,7 @@ struct Instance: Owned {
     /// Of the data volume, in GiB.
     var size: Int
     let volumeType: String?
-    let nic: NIC
+    var nic: NIC
     var access: DatabaseAccess
     var zone: String?
     var locality: DatabaseLocality?
@@ -48,7 +62,7 @@ struct Instance: Owned {
     var reservedSize = 0
     var task: Task?
     var jobID: String?
-    /// Whether the build is to be given up.
+    /// Whether the build or the restore is to be given up.
     var isCancelled = false
     /// Whether the guest has yet to confirm the role that `replicaOf` gives it.
     var needsRole = false
@@ -66,6 +80,36 @@ struct Instance: Owned {
     var launchedAt: Int?
     let createdAt: Int
     var updatedAt = 0
+
+    /// Only a primary has one.
+    var endpoint: Endpoint? {
+        get { nic.extras?.endpoint }
+        set { nic.extras?.endpoint = newValue }
+    }
+
+    /// 0 unless it archives its log while it is a primary.
+    var archiveDays: Int { has(.archive) ? nic.extras?.archiveDays ?? DatabaseLimits.defaultArchiveDays : 0 }
+    var title: String { "\(name) (\(id))" }
+    /// Whether its guest or the network has yet to follow its role.
+    var isUnsettled: Bool { needsRole || endpoint?.isRouted == false }
+
+    /// For the capabilities that release 1.1 has added.
+    func has(_ capability: Engine.Capability) -> Bool { nic.extras?.capabilities.contains(capability.rawValue) == true }
+
+    /// Notes what its image can do.
+    mutating func adopt(_ engine: Engine, _ world: World) {
+        guard world.isUpgradeFinished() else { return }
+        nic.extras = Extras(
+            capabilities: engine.capabilities, tlsPort: engine.tlsPort, connection: engine.connection,
+            endpoint: endpoint, archiveDays: nic.extras?.archiveDays)
+    }
+
+    /// Throws unless an image can do all that its clients may depend on.
+    func requireCapabilities(of engine: Engine) throws {
+        if let lost = [Engine.Capability.tls, .endpoint, .archive].first(where: { has($0) && !engine.has($0) }) {
+            throw Fault.invalid("The image lacks the capability '\(lost.rawValue)', which instance \(id) has.")
+        }
+    }
 
     /// Its build has failed, so it holds nothing.
     var hasFailed: Bool { launchedAt == nil && task == nil }
@@ -122,6 +166,12 @@ struct Instance: Owned {
         return try Self.all(where: "id = ? OR replica_of = ? ORDER BY created_at, id", [primary, primary], in: rows)
     }
 
+    func isBeingBackedUp(in rows: SQLConnection) throws -> Bool {
+        try Backup.count(
+            where: "project_id = ? AND instance_id = ? AND status IN ('new', 'saving')", [.text(projectID), id.sql],
+            in: rows) > 0
+    }
+
     /// The settings that the guest should have.
     func settings(in rows: SQLConnection) throws -> EngineSettings {
         try configurationID.flatMap { try ConfigurationGroup.find($0, in: rows) }?.settings ?? EngineSettings()
@@ -170,4 +220,8 @@ struct Health: StoredValue {
     /// Whether the last probe has failed, but was the first to.
     var isSuspect = false
     var reportedAt = 0
+    /// The labels of what the guest has been given, and of the archive that it writes.
+    var provision, archive: String?
+    /// What its host says about it.
+    var condition: GuestCondition?
 }

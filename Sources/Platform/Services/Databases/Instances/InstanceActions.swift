@@ -16,6 +16,8 @@ struct InstanceActions: Sendable {
             action("restart") { try start(.reboot, $0) { _, header, _ in RestartEngine(header: header) } },
             RouteAction("resize", nil, 202, run: resize), action("reset_status", resetStatus),
             action("promote_to_replica_source", promote), action("eject_replica_source", eject),
+            RouteAction("restore", nil, 202, run: RestoreHandlers(context: context).restoreInPlace),
+            RouteAction("archive", nil, 202, run: setArchiveDays),
         ]
         let ofAdministrators = [
             action("stop") { try start(.reboot, $0) { _, header, _ in StopEngine(header: header) } },
@@ -50,16 +52,29 @@ struct InstanceActions: Sendable {
         }
     }
 
-    /// Gives up a build, or forgets the fault of the last operation. Others end by their own timeouts.
+    /// Gives up a build or a restore, or forgets the fault of the last operation. Others end by their own timeouts.
     private func resetStatus(_ call: Call) throws {
         let cancelled = try context.write(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
-            instance.isCancelled = instance.task == .build
+            instance.isCancelled = instance.task == .build || instance.task == .restore
             if instance.launchedAt != nil { instance.fault = nil }
             try instance.save(at: context.now, in: rows)
             return instance.isCancelled ? instance.jobID : nil
         }
         if let cancelled { context.operations.wake(cancelled) }
+    }
+
+    /// For the whole replica set, so that it also holds after a promotion. The monitor passes it on to the guests.
+    private func setArchiveDays(_ call: Call, _ request: ArchiveDatabaseInstanceRequest) throws -> NoContent {
+        try context.write(in: call.scope) { rows in
+            let instance = try call.find(Instance.self, in: rows)
+            guard instance.has(.archive) else { throw Fault(501, "The instance's image does not archive a log.") }
+            for var member in try instance.replicaSet(in: rows) {
+                member.nic.extras?.archiveDays = request.days
+                try member.save(at: context.now, in: rows)
+            }
+        }
+        return .done
     }
 
     // MARK: Sizes and images
@@ -126,8 +141,9 @@ struct InstanceActions: Sendable {
         let engine = try Engine(of: image)
         try start(.upgrade, call) { instance, header, rows in
             try engine.requireData(of: instance.version(in: rows).engine)
+            try instance.requireCapabilities(of: engine)
             _ = try engine.settings(instance.settings(in: rows).stored)
-            return RebuildInstance(header: header, imageID: image.id, versionID: version?.id)
+            return RebuildInstance(header: header, imageID: image.id, versionID: version?.id, engine: engine)
         }
     }
 

@@ -1,7 +1,4 @@
 import Addressing
-import Cryptography
-import Encoding
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -16,7 +13,7 @@ struct InstanceCreation {
     func run() throws -> DatabaseInstanceView {
         let count = request.replicaCount
         let (primary, backup, version) = try context.read { rows in
-            let (primary, backup) = try sources(in: rows)
+            let (primary, backup, _) = try sources(in: rows)
             return (primary, backup, try self.version(inheriting: primary?.versionID ?? backup?.versionID, rows))
         }
         let contents = try contents(for: version.engine)
@@ -26,28 +23,41 @@ struct InstanceCreation {
         }
         var view = DatabaseInstanceView()
         try context.start(in: call.scope) { rows in
-            let template = try admit(template, count: count, rows)
+            let (_, backup, point) = try sources(in: rows)
+            var template = try admit(template, count: count, rows)
+            template.backupID = backup?.id
+            let former = try template.reclaim(backup?.access?.address, in: rows)
             return try (1...count).map { number -> any InstanceOperation in
                 var instance = template
                 instance.id = DatabaseInstanceID(context.world.newID())
                 instance.volumeID = VolumeID(context.world.newID())
                 if count > 1 { instance.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(number)" }
                 let header = OperationHeader(for: instance, call.id, context.world)
-                let sealed = try context.box.seal(contents.requestBody().encoded, context: Array(header.id.utf8))
                 try instance.insert(in: rows)
                 try instance.begin(header, as: .build, at: context.now, in: rows)
                 if number == 1 { view = try instance.view(of: version, call, rows) }
-                return CreateInstance(
-                    header: header, sealedContents: String(decoding: ByteText.base64(sealed), as: UTF8.self))
+                var operation = try CreateInstance(header: header, contents: contents, context)
+                operation.former = former
+                operation.point = point
+                return operation
             }
         }
         return view
     }
 
-    private func sources(in rows: SQLConnection) throws -> (Instance?, Backup?) {
+    private func sources(in rows: SQLConnection) throws -> (Instance?, Backup?, RecoveryPoint?) {
         let primary = try request.replicaOf.map { try call.find(Instance.self, $0, in: rows) }
-        let reference = request.restorePoint.map { DatabaseBackupID(idOrURL: $0.backupRef) }
-        let backup = try reference.map { try call.find(Backup.self, $0, in: rows) }
+        let reference = request.restorePoint?.backupRef.map { DatabaseBackupID(idOrURL: $0) }
+        let chosen = try request.restorePoint?.time.map { time in
+            let source = try call.find(Instance.self, request.restorePoint?.instance, in: rows)
+            return try RecoveryPoint.choose(time, of: source, at: context.now, in: rows)
+        }
+        var backup = try chosen?.backup ?? reference.map { try call.find(Backup.self, $0, in: rows) }
+        // The ranges may have been narrowed, and the volume enlarged, since the base.
+        if let source = try chosen.map({ try Instance.require($0.backup.instanceID, in: rows) }) {
+            backup?.access = source.origin(context.world)
+            backup?.volumeSize = source.size
+        }
         if let primary {
             try primary.version(in: rows).engine.require(.replication, for: "create_replica")
             guard backup == nil, request.locality == nil, primary.projectID == call.projectID else {
@@ -61,7 +71,7 @@ struct InstanceCreation {
         if let backup, backup.status != .completed {
             throw Fault.conflict("Unable to create instance because backup \(backup.id) is not completed.")
         }
-        return (primary, backup)
+        return (primary, backup, chosen?.point)
     }
 
     private func version(inheriting id: DatastoreVersionID?, _ rows: SQLConnection) throws -> DatastoreVersion {
@@ -110,28 +120,37 @@ struct InstanceCreation {
         }
         let own = context.cloud(for: call.projectID, call.id)
         let image = try DatastoreVersion.image(version.imageID, tags: version.imageTags, own)
-        try Engine(of: image).requireData(of: version.engine)
+        let engine = try Engine(of: image)
+        try engine.requireData(of: version.engine)
+        try primary?.requireCapabilities(of: engine)
+        if request.restorePoint?.time != nil { try engine.require(.archive, for: "restore") }
         // A restore has the data and the passwords of its source, so it admits nobody whom that did not.
-        let source = primary?.access ?? backup.map { $0.access ?? .closed }
+        let ranges =
+            primary?.access.allowedCIDRs ?? backup.map { $0.access?.allowedCIDRs ?? DatabaseAccess.closed.allowedCIDRs }
         try FieldOption.range((inherited ?? 1)...DatabaseLimits.volumeSize).check(
             size, named: "volume size", in: .trove)
         var instance = Instance(
             id: DatabaseInstanceID(context.world.newID()), projectID: call.projectID, userID: call.userID,
             name: request.name, versionID: version.id, imageID: image.id, flavor: flavor, size: size,
-            volumeType: request.volume?.type ?? primary?.volumeType, nic: try nic(beside: primary),
-            access: DatabaseAccess { $0.allowedCIDRs = source?.allowedCIDRs ?? [] },
+            volumeType: request.volume?.type ?? primary?.volumeType, nic: try nic(beside: primary, after: backup),
+            access: DatabaseAccess { $0.allowedCIDRs = ranges ?? [] },
             volumeID: VolumeID(context.world.newID()), createdAt: context.now)
         if let access = request.access { try instance.access.apply(access) }
         if instance.access.isPublic { _ = try own.externalNetwork(behind: instance.nic.networkID) }
         instance.zone = request.availabilityZone
         instance.replicaOf = primary?.id
-        instance.backupID = backup?.id
+        instance.adopt(engine, context.world)
+        instance.nic.extras?.archiveDays = primary?.nic.extras?.archiveDays
+        // An endpoint has an IPv4 address.
+        if primary == nil, instance.has(.endpoint), instance.nic.ipAddress?.contains(":") != true {
+            instance.endpoint = Endpoint(id: context.world.newID())
+        }
         instance.locality = primary?.locality ?? request.locality
         instance.serverGroup = primary?.serverGroup ?? request.locality.map { _ in context.world.newID() }
         return instance
     }
 
-    private func nic(beside primary: Instance?) throws -> Instance.NIC {
+    private func nic(beside primary: Instance?, after backup: Backup?) throws -> Instance.NIC {
         // An administrator who restores for another project can choose only what its members can.
         let isForOther = cloud.caller.project?.id != call.projectID
         let (user, domain) = (cloud.caller.user, cloud.caller.domain)
@@ -142,7 +161,9 @@ struct InstanceCreation {
         let networks = try Cloud(context: context, caller: caller, requestID: call.id).networks
         let fields = request.nics.first ?? CreateDatabaseInstanceRequest.NIC()
         let subnet = try fields.subnetID.flatMap { try networks.find(SubnetView.self, $0) }
-        let id = try fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? onlyNetwork(in: networks)
+        let former = try (backup?.access?.address?.networkID).flatMap { try networks.find(NetworkView.self, $0) }
+        let named = fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? former?.id
+        let id = try named ?? onlyNetwork(in: networks)
         guard let network = try networks.find(NetworkView.self, id) else {
             let place = isForOther ? " in the project that owns the backup" : ""
             throw Fault.invalid("Network \(id.text.prefix(100)) cannot be found\(place).")

@@ -64,8 +64,11 @@ struct InstanceHandlers: Sendable {
     private func create(_ call: Call, _ request: CreateDatabaseInstanceRequest) throws -> DatabaseInstanceView {
         // A restored instance belongs to the project that owns the backup.
         let owner = try request.restorePoint.map { point in
-            try context.read {
-                try call.find(Backup.self, DatabaseBackupID(idOrURL: point.backupRef), in: $0).projectID
+            try context.read { rows in
+                try point.backupRef.map {
+                    try call.find(Backup.self, DatabaseBackupID(idOrURL: $0), in: rows).projectID
+                }
+                    ?? call.find(Instance.self, point.instance, in: rows).projectID
             }
         }
         let acting = try owner.flatMap { try call.acting(in: $0, context.world) } ?? call
@@ -156,7 +159,7 @@ struct InstanceHandlers: Sendable {
         try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             guard instance.task != .delete else { return [] }
-            guard instance.task != .promote, instance.task != .eject else { throw instance.notReady }
+            guard ![.promote, .eject, .restore].contains(instance.task) else { throw instance.notReady }
             guard try instance.replicas(in: rows).isEmpty else {
                 throw Fault(403, "Instance \(instance.id) has replicas. Detach or delete them first.")
             }

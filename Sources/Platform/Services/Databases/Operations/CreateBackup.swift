@@ -14,12 +14,14 @@ struct CreateBackup: BackupOperation {
     var steps: [InstanceStep] {
         [
             InstanceStep.snapshot(seconds: 300) { try $0.instance() }.then { work, rows in
-                try changeBackup(at: work.context.now, in: rows) { $0.status = .saving }
+                let backup = try changeBackup(at: work.context.now, in: rows) { $0.status = .saving }
+                try Archive.noteSnapshot(of: backup, at: work.context.now, in: rows)
             },
             InstanceStep("copy", seconds: nil, { try copySnapshot($0) }, undo: { try deleteCopies($0) }),
             InstanceStep.deleteSnapshot.optional,
             .finish { work, rows in
                 let backup = try changeBackup(at: work.context.now, in: rows) { $0.status = .completed }
+                guard !backup.isBase else { return }
                 try work.context.notify("backup.create", backup.notification(state: "available"), in: rows)
             },
         ]

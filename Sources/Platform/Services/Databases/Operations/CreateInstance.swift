@@ -5,7 +5,7 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
-/// Builds an instance: its port, volume and server, and then its first databases and users.
+/// Builds or restores an instance: its port, volume and server, and then its first databases and users.
 struct CreateInstance: InstanceOperation {
     /// The first databases and users.
     struct Contents: Document {
@@ -13,55 +13,108 @@ struct CreateInstance: InstanceOperation {
         var users: [NewDatabaseUser] = []
     }
 
+    /// The item of the trash that has the instance's volume.
+    struct TrashSource: StoredValue {
+        let itemID: TrashItemID
+        let volumes: [DiskPair]
+    }
+
     static let kind = "create"
 
     let header: OperationHeader
     /// Those databases and users, encrypted with the cluster key because they hold passwords.
     let sealedContents: String
+    /// The addresses that a restore tries to give back.
+    var former: FormerAddress?
+    /// For a restore to a time.
+    var point: RecoveryPoint?
+    var trash: TrashSource?
+
+    init(header: OperationHeader, contents: Contents, _ context: Context) throws {
+        self.header = header
+        let sealed = try context.box.seal(contents.requestBody().encoded, context: Array(header.id.utf8))
+        sealedContents = String(decoding: ByteText.base64(sealed), as: UTF8.self)
+    }
 
     var steps: [InstanceStep] {
-        [
-            // The instance counts against the quota for as long as the undo takes.
-            InstanceStep(
-                "project", seconds: nil, { try $0.resources().liftQuotas() }, undo: { try $0.resources().release() }),
-            InstanceStep("port", { try $0.resources().createPort() }, undo: { try $0.withdrawAddress() }),
-            InstanceStep("access", { try $0.resources().applyAccess() }),
-            .snapshot(seconds: InstanceStep.usualSeconds) { work in
+        // The instance counts against the quota for as long as the undo takes.
+        let project = InstanceStep(
+            "project", seconds: nil, { try $0.resources().liftQuotas() },
+            undo: { try trash == nil ? $0.resources().release() : $0.resources().releaseAllButVolume() })
+        let network = [
+            project, .awaitArchive(point),
+            InstanceStep("port", { try createPorts($0) }, undo: { try $0.withdrawAddress() }),
+            InstanceStep("access", { try $0.resources().applyAccess(preferring: former?.publicAddress) }),
+        ]
+        let server = InstanceStep(
+            "server", { try $0.resources().ensureServer(image: $0.instance().imageID, marker: header.id) })
+        guard let trash else {
+            let snapshot = InstanceStep.snapshot(seconds: InstanceStep.usualSeconds) { work in
                 try work.instance().replicaOf.map { try work.instance($0) }
-            },
-            InstanceStep("volume", seconds: nil, { try createVolume($0) }), .deleteSnapshot,
-            InstanceStep(
-                "server", { try $0.resources().ensureServer(image: $0.instance().imageID, marker: header.id) }),
-            InstanceStep("prepare", { try prepare($0) }), InstanceStep("populate", { try populate($0) }),
-            .finish { work, rows in
-                guard try !header.members(in: rows).isEmpty else { return }
-                let now = work.context.now
-                try work.change(event: "create", in: rows) {
-                    $0.launchedAt = now
-                    $0.probedAt = now
-                }
-            },
+            }
+            return network + [
+                snapshot, InstanceStep("volume", seconds: nil, { try createVolume($0) }), .deleteSnapshot, server,
+                .prepare(replaying: point, from: nil), InstanceStep("populate", { try populate($0) }),
+                .finish { try launch($0, $1) },
+            ]
+        }
+        let leave = InstanceStep("leave trash") {
+            try $0.cloud.volumes.finishRestore(of: trash.itemID, restoreID: header.id)
+        }
+        return network + [
+            withdraw(trash), server, .prepare(replaying: nil, from: .backup),
+            InstanceStep.provision.then { try launch($0, $1) }, leave.retried, .finish(),
         ]
     }
 
-    func isGivenUp(in context: Context) throws -> Bool { try context.instance(header.instanceID).isCancelled }
+    func isGivenUp(in context: Context) throws -> Bool {
+        let instance = try context.instance(header.instanceID)
+        return instance.isCancelled && instance.launchedAt == nil
+    }
+
+    /// The endpoint comes first if it has an address to take, so that the instance's port cannot get that one.
+    private func createPorts(_ work: InstanceWork) throws {
+        try work.resources().createEndpoint(preferring: former?.address)
+        try work.resources().createPort(preferring: former?.address)
+        try work.resources().createEndpoint(preferring: former?.address)
+    }
 
     private func createVolume(_ work: InstanceWork) throws {
         let instance = try work.instance()
         let backup = try instance.backupID.flatMap { id in
             try work.context.read { try Backup.require(id, in: $0).volumeBackupID }
         }
-        try work.resources().createVolume(snapshot: instance.replicaOf == nil ? nil : header.snapshotID, backup: backup)
+        let snapshot = instance.replicaOf == nil ? nil : header.snapshotID
+        try work.resources().createVolume(instance.volumeID, snapshot: snapshot, backup: backup)
     }
 
-    private func prepare(_ work: InstanceWork) throws {
-        try work.awaitEngine(work.instance(), needsPrimary: true) { instance in
-            let settings = try work.context.read { try instance.settings(in: $0) }
-            var arguments = Agent.Preparation(volumeID: instance.volumeID, settings: settings)
-            arguments.source = instance.replicaOf != nil ? .replica : instance.backupID != nil ? .backup : .empty
-            arguments.primary = try instance.replicaOf.map { try work.instance($0).address }
-            try work.fence.update(instance.id) { $0.appliedSettings = settings.text }
-            try work.guest(instance).send(Agent.prepare, arguments)
+    /// The row names the volume only while that is out of the trash, so that deleting a failed instance cannot delete it.
+    private func withdraw(_ trash: TrashSource) -> InstanceStep {
+        var step = InstanceStep("withdraw") { work in
+            let withdrawal = TrashWithdrawal(
+                restoreID: header.id, resourceID: header.instanceID.text, volumes: trash.volumes)
+            try work.cloud.volumes.takeOutOfTrash(trash.itemID, withdrawal)
+            guard let volume = trash.volumes.first?.volumeID else { throw Fault.conflict("The item has no volume.") }
+            try work.fence.update(header.instanceID) { $0.volumeID = volume }
+        } undo: { work in
+            // A deletion that follows the launch puts it back itself.
+            guard try work.instance().launchedAt == nil else { return }
+            try work.fence.update(header.instanceID) { $0.volumeID = VolumeID(header.id) }
+            try work.resources().deleteServers { _ in true }
+            try work.cloud.volumes.returnToTrash(trash.itemID, restoreID: header.id)
+        }
+        step.isAlwaysUndone = true
+        return step
+    }
+
+    private func launch(_ work: InstanceWork, _ rows: SQLConnection) throws {
+        guard try !header.members(in: rows).isEmpty else { return }
+        let now = work.context.now
+        try work.change(event: "create", in: rows) { instance in
+            instance.launchedAt = now
+            instance.probedAt = now
+            let differences = former?.differences(from: instance.formerAddress) ?? []
+            if !differences.isEmpty { instance.note(fault: differences.joined(separator: " "), at: now) }
         }
     }
 

@@ -15,7 +15,7 @@ struct DeleteInstance: InstanceOperation {
 
     var steps: [InstanceStep] {
         [
-            InstanceStep("queue", seconds: nil, { try awaitOthers($0.context) }),
+            InstanceStep("queue", seconds: nil, { try awaitOthers($0) }),
             InstanceStep("withdraw", { try $0.withdrawAddress() }).optional,
             InstanceStep("release", { try release($0.resources()) }),
             .finish { work, rows in
@@ -32,29 +32,16 @@ struct DeleteInstance: InstanceOperation {
         instance.addresses = addresses ?? []
         if instance.launchedAt != nil, instance.replicaOf == nil {
             try resources.deleteServers { _ in true }
-            var item = NewTrashItem()
-            item.id = TrashItemID(header.id)
-            item.kind = .database
-            item.resourceID = instance.id.text
-            item.name = instance.name
-            item.projectID = instance.projectID
-            item.userID = userID ?? instance.userID
-            item.details = instance.stored
-            item.volumeIDs = [instance.volumeID]
-            try resources.cloud.volumes.putInTrash(item)
+            try resources.cloud.volumes.putInTrash(
+                instance.trashItem(TrashItemID(header.id), by: userID ?? instance.userID))
         }
         try resources.release()
     }
 
-    private func awaitOthers(_ context: Context) throws {
-        if let predecessor, try context.read({ try Operations.isRunning(predecessor, in: $0) }) {
+    private func awaitOthers(_ work: InstanceWork) throws {
+        if let predecessor, try work.context.read({ try Operations.isRunning(predecessor, in: $0) }) {
             throw Wait(for: "an earlier operation", until: Signal(.operation, predecessor))
         }
-        let backups = try context.read {
-            try Backup.count(
-                where: "project_id = ? AND instance_id = ? AND status IN ('new', 'saving')",
-                [.text(header.projectID), header.instanceID.sql], in: $0)
-        }
-        guard backups == 0 else { throw Wait(for: "a backup") }
+        try work.awaitBackups()
     }
 }

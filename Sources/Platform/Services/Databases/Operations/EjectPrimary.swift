@@ -19,7 +19,7 @@ struct EjectPrimary: InstanceOperation {
             let replicas = try work.context.read(header.members).filter { $0.replicaOf == header.instanceID }
             guard !replicas.isEmpty else { return }
             let best = try mostAdvanced(of: replicas, work)
-            try work.fence.write { try work.makePrimary(best.id, except: header.instanceID, $0) }
+            try work.fence.write { try work.makePrimary(best.id, ejecting: (header.instanceID, previousAccess), $0) }
         }
         return [isolate, choose] + InstanceStep.roles(formerPrimary: header.instanceID)
     }

@@ -72,7 +72,7 @@ enum InstanceOperations {
     static let all: [any InstanceOperation.Type] = [
         CreateInstance.self, DeleteInstance.self, RestartEngine.self, RebootInstance.self, StopEngine.self,
         ResizeFlavor.self, ResizeVolume.self, RebuildInstance.self, ChangeAccess.self, PromoteReplica.self,
-        EjectPrimary.self, AssumeRole.self, CreateBackup.self, DeleteBackup.self,
+        EjectPrimary.self, AssumeRole.self, CreateBackup.self, DeleteBackup.self, RestoreInstance.self,
     ]
 
     static func read(_ input: JSONValue) throws -> any InstanceOperation {
@@ -112,14 +112,14 @@ struct OperationHeader: StoredValue {
     func release(problem: String?, at now: Int, _ rows: SQLConnection) throws {
         for var member in try members(in: rows) {
             // It has been restored from that backup, or never will be.
-            if member.task == .build { member.backupID = nil }
+            if member.task == .build || member.task == .restore { member.backupID = nil }
             member.task = nil
             member.jobID = nil
             member.reservedRAM = 0
             member.reservedSize = 0
             if let problem {
                 member.note(fault: problem, at: now)
-            } else if member.needsRole {
+            } else if member.isUnsettled {
                 member.note(fault: "The database has not taken its new role yet.", at: now)
             }
             if member.hasFailed {
@@ -128,6 +128,7 @@ struct OperationHeader: StoredValue {
                 member.serverGroup = nil
                 member.serverID = nil
                 member.addresses = []
+                member.endpoint = nil
                 member.publicAddress = nil
             }
             try member.save(at: now, in: rows)

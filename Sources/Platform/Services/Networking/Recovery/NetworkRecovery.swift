@@ -39,7 +39,7 @@ struct NetworkRecovery {
 
     private func prepare() throws {
         try merge.usePresent(["agent"])
-        try dropWhatHostsAndDatabasesHad()
+        try dropWhatHostsAndDatabasesHad(sparing: "name = '\(DatabaseProject.endpointName)'")
         try RecoveredNetworks(self).place()
         try moveCertificates(
             of: "listener", ["default_tls_container_ref", "client_ca_tls_container_ref", "client_crl_container_ref"])
@@ -87,9 +87,14 @@ struct NetworkRecovery {
     }
 
     /// The ports of HAProxy come back with its hosts, and what database instances have with the instances.
-    private func dropWhatHostsAndDatabasesHad() throws {
+    ///
+    /// - Parameter spared: the condition for the ports that hold a database's address, which stay with their floating IPs.
+    private func dropWhatHostsAndDatabasesHad(sparing spared: String) throws {
         let hidden = "LIKE '\(DatabaseProject.prefix)%'"
         var gone = try Self.resources.flatMap { try merge.texts("SELECT id FROM \($0) WHERE project_id \(hidden)") }
+        let ports = "SELECT id FROM port WHERE device_id = '' AND \(spared)"
+        let kept = Set(try merge.texts("\(ports) UNION SELECT id FROM floatingip WHERE port_id IN (\(ports))"))
+        gone.removeAll(where: kept.contains)
         try merge.define("gone", as: gone)
         gone += try merge.texts(
             "SELECT id FROM port WHERE device_id IN gone OR device_owner = ?", [.text(DeviceOwner.proxy)])
@@ -109,8 +114,9 @@ struct NetworkRecovery {
     }
 
     private func select() throws {
-        try dropOtherProjects()
         try merge.define("attached", as: recovery.ports)
+        try dropWhatHostsAndDatabasesHad(sparing: "id IN attached")
+        try dropOtherProjects()
         try merge.rows.run(
             """
             UPDATE port SET device_id = '', device_owner = '' WHERE device_owner LIKE 'compute:%' AND id NOT IN attached

@@ -34,6 +34,13 @@ struct InstanceStep: Sendable {
         return step
     }
 
+    /// For what has to be done after the point of no return.
+    var retried: InstanceStep {
+        var step = self
+        step.onFailure = .retry
+        return step
+    }
+
     func then(_ commit: @escaping Commit) -> InstanceStep {
         var step = self
         step.commit = commit
@@ -45,12 +52,10 @@ struct InstanceStep: Sendable {
 extension InstanceStep {
     /// The last step of every operation.
     static func finish(_ commit: @escaping Commit = { _, _ in }) -> InstanceStep {
-        var step = InstanceStep("finish", { _ in }).then { work, rows in
+        InstanceStep("finish", { _ in }).retried.then { work, rows in
             try commit(work, rows)
             try work.header.release(problem: nil, at: work.context.now, rows)
         }
-        step.onFailure = .retry
-        return step
     }
 
     static let startEngine = InstanceStep("start", { try $0.awaitEngine($0.instance()) })

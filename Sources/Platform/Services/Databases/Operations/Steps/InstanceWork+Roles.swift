@@ -7,6 +7,7 @@ extension InstanceStep {
     /// completes what it could not. So two members of a set are never writable at once.
     static func roles(formerPrimary: DatabaseInstanceID?) -> [InstanceStep] {
         let steps = [
+            InstanceStep("address", seconds: 120, { try $0.moveEndpoint() }),
             InstanceStep("promote", seconds: 300, { try $0.sendRoles(toReplicas: false) }),
             InstanceStep("await primary", seconds: 300, { try $0.confirmRoles(ofReplicas: false) }),
             InstanceStep("follow", seconds: 120, { try $0.sendRoles(toReplicas: true) }),
@@ -27,12 +28,37 @@ extension InstanceWork {
         try guest(replica).send(Agent.hasReached, position).reached.value == true
     }
 
-    func makePrimary(_ id: DatabaseInstanceID, except ejected: DatabaseInstanceID? = nil, _ rows: SQLConnection) throws
-    {
-        for var member in try header.members(in: rows) where member.id != ejected {
-            member.replicaOf = member.id == id ? nil : id
-            member.needsRole = true
+    /// The endpoint goes to the new primary, and with it who may connect. `ejecting` has what its instance had admitted.
+    func makePrimary(
+        _ id: DatabaseInstanceID, ejecting: (id: DatabaseInstanceID, access: DatabaseAccess)? = nil,
+        _ rows: SQLConnection
+    ) throws {
+        let members = try header.members(in: rows)
+        let holder = members.first { $0.endpoint != nil }
+        for var member in members {
+            member.endpoint = nil
+            if member.id == id, let holder {
+                member.endpoint = holder.endpoint
+                member.endpoint?.isRouted = false
+                member.access = ejecting?.access ?? holder.access
+            }
+            if member.id != ejecting?.id {
+                member.replicaOf = member.id == id ? nil : id
+                member.needsRole = true
+            } else if holder != nil {
+                member.access.isPublic = member.publicAddress != nil
+            }
             try member.save(at: context.now, in: rows)
+        }
+    }
+
+    /// Leads the endpoint to the member that holds it. A former primary that is public gets an address of its own.
+    func moveEndpoint() throws {
+        guard let holder = try context.read(header.members).first(where: { $0.endpoint != nil }) else { return }
+        try resources(holder.id).createEndpoint(preferring: nil)
+        try resources(holder.id).applyAccess()
+        for member in try context.read(header.members) where member.access.isPublic && member.id != holder.id {
+            try resources(member.id).applyAccess()
         }
     }
 

@@ -11,7 +11,7 @@ struct Resources {
     let instance: Instance
 
     var context: Context { cloud.context }
-    private var project: String { DatabaseProject.of(instance.projectID) }
+    var project: String { DatabaseProject.of(instance.projectID) }
 
     /// The owner's quotas in this service limit what the hidden project holds.
     func liftQuotas() throws {
@@ -22,32 +22,40 @@ struct Resources {
 
     /// Deletes everything.
     func release() throws {
+        try releaseAllButVolume()
+        try cloud.remove(volume())
+    }
+
+    func releaseAllButVolume() throws {
         try deleteServers { _ in true }
+        if let endpoint = instance.endpoint { try cloud.release(endpoint: endpoint.id, of: instance.projectID) }
         try deleteOwn(FloatingIPView.self)
         try deleteOwn(PortView.self)
         try deleteOwn(SecurityGroupView.self)
         try deleteServerGroup()
-        try cloud.remove(volume())
     }
 
     // MARK: The network
 
-    private func own<View: NetworkResource>(_ type: View.Type, of id: DatabaseInstanceID? = nil) throws -> [View] {
-        try cloud.networks.list(type) {
-            $0.projectID = project
-            $0.description = (id ?? instance.id).text
-        }
+    /// Those of the instance, or of the instance or endpoint with this id.
+    func own<View: NetworkResource>(_ type: View.Type, of id: String? = nil) throws -> [View] {
+        try cloud.all(type, describedAs: id ?? instance.id.text, of: instance.projectID)
     }
 
-    private func deleteOwn<View: NetworkResource>(_ type: View.Type) throws {
-        for item in try own(type) { try cloud.networks.delete(type, item.id) }
+    private func deleteOwn<View: NetworkResource>(_ type: View.Type, of id: String? = nil) throws {
+        try cloud.deleteAll(type, describedAs: id ?? instance.id.text, of: instance.projectID)
     }
 
     /// The instance's resource of this type, which is created with these fields unless it exists.
-    private func ensure<View: NetworkResource>(_ fields: View) throws -> View {
+    func ensure<View: NetworkResource>(_ fields: View, of id: String? = nil) throws -> View {
         var fields = fields
-        fields.common.description = instance.id.text
-        return try own(View.self).first ?? cloud.networks.create(fields)
+        fields.common.description = id ?? instance.id.text
+        return try own(View.self, of: id).first ?? cloud.networks.create(fields)
+    }
+
+    /// `nil` if the address in the fields has been given away, or is no longer one of the network.
+    func ensureIfFree<View: NetworkResource>(_ fields: View, of id: String? = nil) throws -> View? {
+        try ignoring(400, 409) { try ensure(fields, of: id) }
     }
 
     func portID() throws -> PortID {
@@ -57,7 +65,8 @@ struct Resources {
         return port.id
     }
 
-    func createPort() throws {
+    /// A requested or preferred address goes to the endpoint if there is one.
+    func createPort(preferring preferred: String?) throws {
         let name = "database-\(instance.id)"
         let nic = instance.nic
         var fields = PortView()
@@ -65,27 +74,51 @@ struct Resources {
         fields.name = name
         fields.networkID = nic.networkID
         fields.portSecurityEnabled = true
-        if nic.subnetID != nil || nic.ipAddress != nil {
-            let address = try nic.ipAddress.map { try IPAddress(requested: $0) }
+        let (required, preferred) = instance.endpoint == nil ? (nic.ipAddress, preferred) : (nil, nil)
+        var port: PortView?
+        if required == nil, let preferred {
+            var exact = fields
+            exact.requestedIPs = [PortView.IPRequest(ipAddress: try IPAddress(requested: preferred))]
+            port = try ensureIfFree(exact)
+        }
+        if nic.subnetID != nil || required != nil {
+            let address = try required.map { try IPAddress(requested: $0) }
             fields.requestedIPs = [PortView.IPRequest(subnetID: nic.subnetID, ipAddress: address)]
         }
-        let addresses = try ensure(fields).addresses
+        let addresses = try (port ?? ensure(fields)).addresses
         try fence.update(instance.id) { $0.addresses = addresses }
     }
 
     /// Applies the allowed ranges first, so that a new public address is never open to more than those.
-    func applyAccess() throws {
+    ///
+    /// The public address belongs to the endpoint if there is one. An instance keeps one that it had before that.
+    func applyAccess(preferring preferred: String? = nil) throws {
         try admitClients()
-        var address: String?
-        if instance.access.isPublic {
-            var fields = FloatingIPView()
-            fields.floatingNetworkID = try cloud.externalNetwork(behind: instance.nic.networkID)
-            fields.portID = try portID()
-            address = try ensure(fields).address.description
-        } else {
-            try deleteOwn(FloatingIPView.self)
+        try routeEndpoint()
+        let (isPublic, endpoint) = (instance.access.isPublic, instance.endpoint)
+        let shared = try endpoint.flatMap { try publish(isPublic ? $0.portID : nil, of: $0.id, preferring: preferred) }
+        let hasOwn = isPublic && (endpoint == nil || instance.publicAddress != nil)
+        let own = try publish(hasOwn ? portID() : nil, of: instance.id.text, preferring: preferred)
+        try fence.update(instance.id) {
+            $0.publicAddress = own
+            $0.endpoint?.publicAddress = shared
+            $0.endpoint?.isRouted = endpoint?.portID != nil
         }
-        try fence.update(instance.id) { $0.publicAddress = address }
+    }
+
+    /// Returns the port's floating IP. Without a port, it deletes the one with this description.
+    private func publish(_ port: PortID?, of id: String, preferring preferred: String?) throws -> String? {
+        guard let port else {
+            try deleteOwn(FloatingIPView.self, of: id)
+            return nil
+        }
+        var fields = FloatingIPView()
+        fields.floatingNetworkID = try cloud.externalNetwork(behind: instance.nic.networkID)
+        fields.portID = port
+        var exact = fields
+        if let preferred { exact.address = try IPAddress(requested: preferred) }
+        return try ((preferred == nil ? nil : ensureIfFree(exact, of: id)) ?? ensure(fields, of: id)).address
+            .description
     }
 
     /// Has each member of the replica set admit its allowed ranges and the other members to the engine's port.
@@ -96,7 +129,7 @@ struct Resources {
                 return (try current.replicaSet(in: rows), try current.version(in: rows).engine.port)
             }
             for member in members {
-                guard let group = try own(SecurityGroupView.self, of: member.id).first else { continue }
+                guard let group = try own(SecurityGroupView.self, of: member.id.text).first else { continue }
                 let allowed = member.access.allowedCIDRs
                 let peers = members.filter { $0.id != member.id }.flatMap(\.addresses).compactMap {
                     IPAddress($0)
@@ -105,23 +138,30 @@ struct Resources {
                     allowed.isEmpty ? ["0.0.0.0/0", "::/0"] : allowed + peers.map { "\($0)/\($0.bitCount)" }
                 try fence.requireHeld()
                 // A group that its own operation has just deleted needs no rules.
-                try ignoring(404) { try setRules(of: group, to: Set(ranges), port: port) }
+                let tlsPort = member.has(.tls) ? member.nic.extras?.tlsPort : nil
+                try ignoring(404) { try setRules(of: group, to: ranges, ports: [port, tlsPort ?? port]) }
             }
         }
     }
 
-    private func setRules(of group: SecurityGroupView, to ranges: Set<String>, port: Int) throws {
+    private func setRules(of group: SecurityGroupView, to ranges: [String], ports: [Int]) throws {
         let rules = group.securityGroupRules.filter { $0.direction == .ingress }
-        // A rule's description is its range as it was given.
-        for range in ranges.subtracting(rules.map(\.description)).sorted() {
+        // A rule's description is its range as it was given, followed by its port unless that is the first.
+        var wanted: [String: (range: String, port: Int)] = [:]
+        for range in ranges {
+            for port in ports { wanted[port == ports.first ? range : "\(range) \(port)"] = (range, port) }
+        }
+        let present = Set(rules.map(\.description))
+        for (description, (range, port)) in wanted.sorted(by: { $0.key < $1.key }) where !present.contains(description)
+        {
             var rule = SecurityGroupRuleView(ingressTo: group.id, remotePrefix: range)
             rule.protocol = "tcp"
             rule.portRangeMin = port
             rule.portRangeMax = port
-            rule.description = range
+            rule.description = description
             _ = try cloud.networks.create(rule)
         }
-        for rule in rules where !ranges.contains(rule.description) {
+        for rule in rules where wanted[rule.description] == nil {
             try cloud.networks.delete(SecurityGroupRuleView.self, rule.id)
         }
     }
@@ -131,13 +171,15 @@ struct Resources {
     func volume() throws -> VolumeView? { try cloud.volumes.find(VolumeView.self, instance.volumeID) }
 
     /// From one of the sources, or else blank.
-    func createVolume(snapshot: SnapshotID?, backup: BackupID?) throws {
-        if let backup, try volume() == nil, try cloud.volumes.find(BackupView.self, backup)?.status == .restoring {
+    func createVolume(_ id: VolumeID, snapshot: SnapshotID?, backup: BackupID?) throws {
+        if let backup, try cloud.volumes.find(VolumeView.self, id) == nil,
+            try cloud.volumes.find(BackupView.self, backup)?.status == .restoring
+        {
             // The end of a restore is signalled for its volume, so only the sweep finds this.
             throw Wait(for: "another restore of the backup", until: Signal(.volume, backup.text))
         }
         var request = NewVolume(
-            id: instance.volumeID, name: "database-\(instance.id)", size: instance.size, volumeType: instance.volumeType
+            id: id, name: "database-\(instance.id)", size: instance.size, volumeType: instance.volumeType
         )
         request.snapshotID = snapshot
         request.backupID = backup
