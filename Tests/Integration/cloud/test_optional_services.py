@@ -13,6 +13,7 @@ from harness.mode import full_only
 from harness.outside_services import FINDINGS, NAMES, OutsideServices
 from harness.ringfort import free_port, ringfort
 from harness.stack_api import Stack, template
+from harness.volume_api import VolumeAPI
 from harness.waiting import eventually
 
 # More than the threads of any service.
@@ -28,6 +29,7 @@ class OptionalServiceTests(unittest.TestCase):
         cls.broker = Broker(cls.cloud.scratch, free_port())
         cls.addClassCleanup(cls.broker.stop)
         cls.api = ComputeAPI(cls.cloud, cls.cloud.cloud_port)
+        cls.volumes = VolumeAPI(cls.cloud, cls.cloud.cloud_port)
         cls.outside = OutsideServices(cls.addClassCleanup, cls.command, cls.api, cls.broker, cls.cloud.scratch)
         cls.secret = cls.api("POST", "/key-manager/v1/secrets", {"payload": "x", "payload_content_type": "text/plain"})
 
@@ -89,13 +91,13 @@ class OptionalServiceTests(unittest.TestCase):
         volumes = [self.api.new_volume() for _ in range(3)]
         self.outside.set(state, names)
         self.addCleanup(self.outside.set, "up")
-        backups = [self.api.begin("backup", volume_id=volume) for volume in volumes]
+        backups = [self.volumes.begin("backup", volume_id=volume) for volume in volumes]
         with concurrent.futures.ThreadPoolExecutor(2 * CLIENTS) as clients:
             for call in [self.sign_in_to_directory, self.read_secret] * CLIENTS:
                 clients.submit(call)
             events = set(self.work().items())
             if state == "hung" and "target" in names:
-                self.assertEqual({self.api.show("backup", one)["status"] for one in backups}, {"creating"})
+                self.assertEqual({self.volumes.show("backup", one)["status"] for one in backups}, {"creating"})
             if is_reported:
                 # Gives the mail server something to refuse.
                 clients.submit(self.command, "alert", "test", check=False)
@@ -122,5 +124,5 @@ class OptionalServiceTests(unittest.TestCase):
                     self.check_outage(state, [name], is_reported=True)
                     eventually(lambda: isinstance(self.sign_in_to_directory(), str), "the directory is used again")
                     eventually(lambda: self.read_secret() == 200, "Vault is used again")
-                    self.api.make("backup", volume_id=self.api.new_volume())
+                    self.volumes.make("backup", volume_id=self.api.new_volume())
                     self.command("alert", "test")
