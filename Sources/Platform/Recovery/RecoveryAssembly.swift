@@ -27,7 +27,8 @@ package final class RecoveryAssembly: ServiceAssembly {
         ) {
             proxy.cloudBackupDays
         }
-        context.health.watch(try parts.startTasks { try copies.chores.start(logger: context.logger) })
+        context.health.watch(
+            try parts.start("tasks", { try copies.chores.start(logger: context.logger) }, stop: TargetWork.stop))
         try parts.startChecks([copies.healthCheck, copies.lagCheck], on: context.health)
     }
 

@@ -54,7 +54,9 @@ class OptionalServiceTests(unittest.TestCase):
         user = api.new_user()
         # The first volume from an image is a copy, as a backup is.
         image = api.public_image(os.urandom(4096))
-        volume = api.new_volume(imageRef=image)
+        volume = self.volumes.begin("volume", size=1, imageRef=image)
+        # This gives up before a request to the target would.
+        eventually(lambda: api.volume(volume)["status"] == "available", "the image is copied")
         network = user.network()
         server = user.boot(image)
         user.do(server, "pause", "PAUSED")

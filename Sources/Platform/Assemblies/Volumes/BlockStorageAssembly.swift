@@ -76,7 +76,9 @@ package final class BlockStorageAssembly: ServiceAssembly {
         }
         self.blockStorage = blockStorage
         let requests = try parts.start("requests", pool: WorkerPool(named: "volume", threads: 6))
-        tasks = try parts.startTasks { try blockStorage.startTasks() }
+        let verifier = try parts.start(
+            "verifier", { try [blockStorage.verifier].start(logger: context.logger) }, stop: TargetWork.stop)
+        tasks = try verifier + parts.startTasks { try blockStorage.startTasks() }
         var service = blockStorage.service
         service.workers = requests
         service.formerCaller = context.formerCaller

@@ -1,4 +1,3 @@
-import Daemon
 import PlatformKit
 import Synchronization
 
@@ -6,7 +5,6 @@ import Synchronization
 final class TargetThreads: Sendable {
     /// Further targets, and those whose threads cannot be started, use the shared ones.
     private static let maxTargets = 16
-    private static let closeNanoseconds: UInt64 = 5_000_000_000
 
     private let shared: Turns
     /// `nil` once it is closed.
@@ -24,19 +22,8 @@ final class TargetThreads: Sendable {
         return { [turns = own ?? shared] in turns.submit(for: $0, $1) }
     }
 
-    /// A job that waits for its target is left behind. Its lease ends with the service, so it can record nothing.
     func close() {
-        // All at once, so that every job learns that it is to stop.
-        let closing = (byTarget.withLock { $0.take() } ?? [:]).values.map { turns in
-            let closed = Wakeup()
-            let seen = closed.changes
-            let thread = try? ServiceThread(named: "target close") {
-                turns.close()
-                closed.change()
-            }
-            if let thread { thread.detach() } else { turns.close() }
-            return (closed: closed, seen: seen)
-        }
-        for one in closing { one.closed.wait(after: one.seen, nanoseconds: Self.closeNanoseconds) }
+        let all = byTarget.withLock { $0.take() } ?? [:]
+        TargetWork.stop(by: all.values.map { turns in { turns.close() } })
     }
 }

@@ -67,10 +67,11 @@ package final class BlockStorageService: Sendable {
             try context.keys.reconcile(under: context.leases, goesOn: $0)
             if !context.configuration.hasRelease1Nodes() { try Release1Triggers.drop(from: context.database) }
         }
-        return try (Housekeeping(context: context).chores + [ScheduledVerification(context: context).chore, keys])
-            .start(
-                logger: logger)
+        return try (Housekeeping(context: context).chores + [keys]).start(logger: logger)
     }
+
+    /// The background work that may wait for a backup target.
+    package var verifier: Chore { ScheduledVerification(context: context).chore }
 
     /// Operations that are stuck, and backups that cannot be relied on.
     package var healthChecks: [HealthCheck] {
