@@ -11,8 +11,10 @@ package enum ReplicationHealth {
     /// Throws if the state of replication cannot be read.
     package static func examine(map: ClusterMap, data: String) throws -> [Finding] {
         guard map.settings.keys.contains(where: { $0.hasPrefix(Remote.settingPrefix) }) else { return [] }
-        return try ReplicationClient(data: data).reports().flatMap { report in
-            [
+        return try ReplicationClient(data: data).reports().flatMap { found in
+            var report = found
+            if report.isLinkedSite, let url = SiteHealth.url(in: map) { report.destination += " \(url)" }
+            return [
                 finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data)),
                 lostKey(in: report),
             ].compactMap { $0?.about(["\(report.bucket) to \(report.destination)"]) }
@@ -25,8 +27,9 @@ package enum ReplicationHealth {
             "replication-without-key",
             "Bucket \(report.bucket) has SSE-KMS objects whose replicas at \(report.destination) are stored without "
                 + "SSE-KMS, so no key can be disabled to lock them.",
-            fix: "Give the remote bucket a default SSE-KMS key, or the rule a ReplicaKmsKeyID. That protects later "
-                + "replicas only.")
+            fix:
+                "Give the remote bucket a default SSE-KMS key\(report.isLinkedSite ? "" : ", or the rule a ReplicaKmsKeyID"). "
+                + "That protects later replicas only.")
     }
 
     private static func failure(in report: ReplicationReport, data: String) -> Finding? {
@@ -36,7 +39,9 @@ package enum ReplicationHealth {
             "Bucket \(report.bucket) has \(report.failedText) key(s) that could not be replicated to "
                 + "\(report.destination), such as \(report.failedExample).",
             fix: "`ringfort replication verify \(Quoting.shell(report.bucket)) --data \(data)` lists them. Remove the "
-                + "cause, delete those versions, or leave them out with the rule's filter.")
+                + (report.isLinkedSite
+                    ? "cause, or delete those versions."
+                    : "cause, delete those versions, or leave them out with the rule's filter."))
     }
 
     private static func finding(for report: ReplicationReport, data: String) -> Finding? {
@@ -45,9 +50,11 @@ package enum ReplicationHealth {
             "Bucket \(report.bucket) has \(report.backlogText) change(s) waiting for \(report.destination), "
             + "the oldest for \(Terminal.duration(report.lagSeconds))"
         guard report.problem.isEmpty else {
+            let check =
+                report.isLinkedSite ? "that site, and `ringfort site status" : "the remote, and `ringfort remote list"
             return .problem(
                 "replication-failing", "\(message): \(report.problem).",
-                fix: "Check the remote, and `ringfort remote list --data \(data)`. The changes are kept and retried.")
+                fix: "Check \(check) --data \(data)`. The changes are kept and retried.")
         }
         guard report.lagSeconds <= maxLagSeconds else {
             return .problem(
@@ -60,7 +67,6 @@ package enum ReplicationHealth {
 }
 
 extension ReplicationReport {
-    package var destination: String { "\(remote)/\(remoteBucket)" }
     package var failedText: String { "\(failed)\(failed >= Self.maxFailed ? "+" : "")" }
     package var backlogText: String { "\(backlog)\(backlog >= Self.maxBacklog ? "+" : "")" }
 }

@@ -85,6 +85,12 @@ class SiteLinkTests(unittest.TestCase):
             (status.returncode, "unreachable" in status.stdout or "connect" in status.stdout), (1, True), status
         )
 
+        findings = json.loads(ringfort("doctor", "--json", "--data", west.data, check=False).stdout)["findings"]
+        waiting = rf"AUTH_admin/photos has \d+ change\(s\) waiting for the linked site http://127.0.0.1:{east.port},"
+        self.assertRegex(str(findings), waiting)
+        self.assertNotIn("remote list", str(findings))
+        self.assertIn("bucket photos at the linked site", ringfort("access", "photos", "--data", west.data).stdout)
+
         east.start()
         eventually(lambda: has(east.s3, "meanwhile", "o") and listing(photos) == listing(copy), "the sites converge")
         self.assertEqual(photos.get_object(Key="old")["Body"].read(), b"during the outage")

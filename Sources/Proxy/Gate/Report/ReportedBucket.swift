@@ -126,6 +126,10 @@ extension ReportedBucket {
             add("website", "Serves what strangers may read.")
         }
         for rule in facts.replication?.rules ?? [] where rule.isEnabled {
+            guard rule.remoteDestination?.isLinkedSite != true else {
+                add("replication", "Copies objects to the bucket \(text(head.container)) at the linked site.")
+                continue
+            }
             let place = rule.remote.map { " at the remote \($0)" } ?? ""
             add("replication", "Copies \(keys(rule.prefix)) to the bucket \(text(rule.bucket))\(place).")
         }

@@ -22,6 +22,11 @@ extension S3Item {
     static let versioning = Array("X-Versions-Enabled".utf8)
 }
 
+extension RemoteDestination {
+    /// For people. A site link names its bucket by an id.
+    var title: String { isLinkedSite ? "the linked site" : description }
+}
+
 extension TableHead {
     package var siteID: [UInt8]? { storedItem(S3Item.siteID) }
 

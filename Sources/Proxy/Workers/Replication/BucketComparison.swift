@@ -41,7 +41,7 @@ package final class BucketComparison {
         self.link = link
         self.bucket = bucket
         self.repairs = repairs
-        summary = Summary(destination: link.destination.description)
+        summary = Summary(destination: link.destination.title)
     }
 
     /// - Parameter only: the name of the one remote to compare with; `nil` for all.
@@ -62,7 +62,7 @@ package final class BucketComparison {
                 summaries.append(try await BucketComparison(link, other, repairs: repairs).run())
             } catch {
                 let hint = links.count > 1 ? "; choose another remote with --remote" : ""
-                throw ReplicationFailure(error.kind, "\(link.destination): \(error)\(hint)")
+                throw ReplicationFailure(error.kind, "\(link.destination.title): \(error)\(hint)")
             }
             await loop.takeTurn()
         }

@@ -276,7 +276,8 @@ final class ReplicationLane {
             } catch {
                 // A shard without a majority must not stop the others.
                 guard shares.count > 1 else { throw ReplicationFailure(error) }
-                worker.control.note(error: "\(link.table.path) to \(link.destination): \(ReplicationFailure(error))")
+                worker.control.note(
+                    error: "\(link.table.path) to \(link.destination.title): \(ReplicationFailure(error))")
             }
             await loop.takeTurn()
         }
@@ -336,7 +337,7 @@ final class ReplicationLane {
         guard !isStopped else { return }
         retries.fail(key, failure, now: now)
         if failure.kind == .unavailable { checkedUntil = .distantPast }
-        worker.control.note(error: "\(link.table.path) to \(link.destination): \(retries.problem)")
+        worker.control.note(error: "\(link.table.path) to \(link.destination.title): \(retries.problem)")
     }
 
     // MARK: The sweep

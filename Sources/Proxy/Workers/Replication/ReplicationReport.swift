@@ -8,6 +8,9 @@ package struct ReplicationReport: Sendable {
     package var bucket: String
     package var remote: String
     package var remoteBucket: String
+    /// For people.
+    package var destination: String
+    package let isLinkedSite: Bool
     /// Counted up to `maxBacklog`.
     package var backlog: Int
     /// The age of the oldest change that waits.
@@ -110,7 +113,9 @@ package struct ReplicationReport: Sendable {
         let records = leases.compactMap { $0 }
         bucket = link.table.path
         remote = link.destination.remote
-        remoteBucket = link.destination.bucket
+        isLinkedSite = link.destination.isLinkedSite
+        remoteBucket = isLinkedSite ? String(decoding: link.table.container, as: UTF8.self) : link.destination.bucket
+        destination = link.destination.title
         self.backlog = backlog.count
         lagSeconds = backlog.oldest.map { max(0, link.now.seconds - $0.seconds) } ?? 0
         problem = backlog.count > 0 ? records.first { !$0.problem.isEmpty }?.problem ?? "" : ""
