@@ -15,7 +15,8 @@ extension OverwriteGuard {
                     old.isLocked(bypassing: false, now: now), let new = try? ObjectHead(decoding: new)
                 else { return false }
                 // Before a key points to another version, this one is copied. A transition keeps its lock.
-                return new.currentVersion == nil && !new.isLocked(bypassing: false, now: now)
+                // A whiteout is a deletion, and those read first.
+                return new.currentVersion == nil && !new.label.isWhiteout && !new.isLocked(bypassing: false, now: now)
             }
         }
     }

@@ -153,6 +153,18 @@ class RequestTests(SnapshotTestCase):
         self.client("DELETE", f"/{fork.name}/static?multipart-manifest=delete")
         self.assertEqual(self.get("part/1"), b"newer")
 
+    def test_a_locked_null_version_of_a_fork_goes_under_a_delete_marker(self):
+        self.put("o", b"inherited")
+        fork = self.fork()
+        fork.put_object(Key="o", Body=b"own")
+        fork.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        fork.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        fork.put_object_legal_hold(Key="o", LegalHold={"Status": "ON"})
+        self.assertTrue(fork.delete_object(Key="o")["DeleteMarker"])
+        self.assertEqual(fork.get_object(Key="o", VersionId="null")["Body"].read(), b"own")
+        self.assertRefused("AccessDenied", fork.delete_object, Key="o", VersionId="null")
+        fork.put_object_legal_hold(Key="o", VersionId="null", LegalHold={"Status": "OFF"})
+
     def swift_client(self):
         """Returns a function that runs `swift`, and its directory."""
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
