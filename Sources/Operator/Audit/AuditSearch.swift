@@ -126,7 +126,7 @@ package struct AuditSearch: Sendable {
             case "user": [name, "user_id", "operator"].contains { record[$0]?.string == wanted }
             case "project": [name, "user_project"].contains { record[$0]?.string == wanted }
             case "credential": Self.credentials(of: record).contains { $0 == wanted || $0 == "key/" + wanted }
-            case "action": record[name]?.string?.contains(wanted) == true
+            case "action": record[name]?.string?.lowercased().contains(wanted.lowercased()) == true
             case "resource": record.auditedResources.contains { $0.contains(wanted) }
             default: record[name]?.string == wanted
             }

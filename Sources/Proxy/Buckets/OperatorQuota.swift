@@ -7,6 +7,8 @@ package struct OperatorQuota {
         package let exists: Bool
         package let bytes, objects: Int64
         package let maxBytes, maxObjects: UInt64?
+        /// What a bucket's owner has set. The lower quota applies.
+        package let ownersMaxBytes, ownersMaxObjects: UInt64?
     }
 
     private let loop: ProxyLoop
@@ -35,7 +37,9 @@ package struct OperatorQuota {
         return Usage(
             exists: state.isLive, bytes: bytes, objects: state.count,
             maxBytes: names.bytes.compactMap { state.head?.value(of: $0)?.decimal }.first,
-            maxObjects: state.head?.value(of: names.objects)?.decimal)
+            maxObjects: state.head?.value(of: names.objects)?.decimal,
+            ownersMaxBytes: state.head?.value(of: Quotas.ownBytes)?.decimal,
+            ownersMaxObjects: state.head?.value(of: Quotas.ownCount)?.decimal)
     }
 
     /// `nil` leaves a quota as it is, and a negative number removes it. Returns false for what has been deleted.

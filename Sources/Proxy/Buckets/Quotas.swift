@@ -56,6 +56,9 @@ package struct Quotas: Equatable, Sendable {
     /// The operator's quotas of a container. No request can change them.
     static let imposedBytes: StaticString = "X-Container-Quota-Bytes"
     static let imposedCount: StaticString = "X-Container-Quota-Count"
+    /// Those of its owner.
+    static let ownBytes: StaticString = "X-Container-Meta-Quota-Bytes"
+    static let ownCount: StaticString = "X-Container-Meta-Quota-Count"
     /// The older spelling.
     package static let legacy: StaticString = "X-Account-Meta-Quota-Bytes"
 
@@ -64,8 +67,8 @@ package struct Quotas: Equatable, Sendable {
     init(container: TableHead, account: TableHead?, policy: String) {
         policyIndex = container.policy
         func lowest(_ names: StaticString...) -> UInt64? { names.compactMap { container.value(of: $0)?.decimal }.min() }
-        self.container.bytes = lowest("X-Container-Meta-Quota-Bytes", Self.imposedBytes)
-        self.container.count = lowest("X-Container-Meta-Quota-Count", Self.imposedCount)
+        self.container.bytes = lowest(Self.ownBytes, Self.imposedBytes)
+        self.container.count = lowest(Self.ownCount, Self.imposedCount)
         guard let account else { return }
         func value(_ name: String) -> UInt64? {
             let name = Array(name.utf8).map(ASCII.lower)

@@ -272,6 +272,10 @@ class OneNodeTests(unittest.TestCase):
         shown = self.command("quota", "show", *subject)
         self.assertEqual(shown, {"bytes": 2000, "quota": None, "objects": 1, "max_objects": None})
         self.command("bucket", "create", "capped", "--max-objects", 9)
+        self.assertIn(
+            "none (its owner has set 9)",
+            ringfort("quota", "show", "bucket", "admin/capped", "--data", self.store.data).stdout,
+        )
         self.command("quota", "set", "bucket", "admin/capped", "--max-objects", 3)
         self.assertEqual(self.command("bucket", "show", "capped")["max_objects"], 3)
 

@@ -88,7 +88,7 @@ class AdminTests(IAMTestCase):
         self.admin("group remove root staff")
 
         def deletions():
-            records = ringfort_json("audit", "--data", self.store.data, "--action", "DeleteUser")["records"]
+            records = ringfort_json("audit", "--data", self.store.data, "--action", "deleteuser")["records"]
             return "UserName=app=2Fone" in str(records)
 
         eventually(deletions, "the removal is in the audit log")

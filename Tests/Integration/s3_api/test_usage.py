@@ -108,7 +108,8 @@ class UsageTests(SnapshotTestCase):
 
         size = int(self.swift_head()["X-Container-Bytes-Used"])
         self.assertEqual(size, usage["total"]["bytes"])
-        self.assertEqual(self.command("usage", self.name), usage)
+        for name in self.name, f"s3://{self.name}/":
+            self.assertEqual(self.command("usage", name), usage)
 
     def swift_head(self):
         return self.client("HEAD", self.container).headers

@@ -80,7 +80,7 @@ struct ShowAccess: AdminRequest {
     private func readBucket(on node: AdminNode, _ users: UserDirectory, hasTime: @escaping @Sendable () -> Bool) throws
         -> ReportedBucket
     {
-        let given = bucket.hasPrefix("s3://") ? String(bucket.dropFirst("s3://".count)) : bucket
+        let given = LimitSubject.bucketName(typed: bucket)
         let place = given.contains("/") ? try LimitSubject(store: node.store, kind: .bucket, name: given).place() : nil
         let (account, name) = (place?.account, place?.bucket ?? Array(given.utf8))
         guard 1...256 ~= name.count, !name.contains(0) else {

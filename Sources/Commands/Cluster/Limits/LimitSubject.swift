@@ -57,6 +57,12 @@ struct LimitSubject {
     let kind: Kind
     let name: String
 
+    /// A bucket can also be typed as `cp` and `ls` take it: `s3://NAME/`.
+    static func bucketName(typed: String) -> String {
+        guard typed.hasPrefix("s3://") else { return typed }
+        return String(typed.dropFirst("s3://".count).dropLast(typed.hasSuffix("/") ? 1 : 0))
+    }
+
     var scope: TrafficRules.Scope { kind == .user ? .user : kind == .bucket ? .bucket : .account }
 
     var auditedAccount: [UInt8]? {

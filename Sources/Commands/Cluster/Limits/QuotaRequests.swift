@@ -18,10 +18,14 @@ struct ShowQuota: AdminRequest {
             "bytes": .integer(Int(usage.bytes)), "quota": json(usage.maxBytes),
             "objects": .integer(Int(usage.objects)), "max_objects": json(usage.maxObjects),
         ])
+        func size(_ bytes: UInt64) -> String { Terminal.size(Int64(clamping: bytes)) }
+        func text(_ quota: String?, owners: String?) -> String {
+            (quota ?? "none") + (owners.map { " (its owner has set \($0))" } ?? "")
+        }
         report.add("Counted      \(Terminal.size(usage.bytes))")
-        report.add("Quota        \(usage.maxBytes.map { Terminal.size(Int64(clamping: $0)) } ?? "none")")
+        report.add("Quota        " + text(usage.maxBytes.map(size), owners: usage.ownersMaxBytes.map(size)))
         report.add("Objects      \(usage.objects)")
-        report.add("Max objects  \(usage.maxObjects.map { String($0) } ?? "none")")
+        report.add("Max objects  " + text(usage.maxObjects?.description, owners: usage.ownersMaxObjects?.description))
         return report
     }
 }

@@ -61,7 +61,8 @@ struct ShowUsage: AdminRequest {
         try LimitSubject(store: node.store, kind: kind, name: name).place()
     }
 
-    private func measure(bucket given: String, on node: AdminNode, _ proxy: DetachedProxy) throws -> UsageReport {
+    private func measure(bucket typed: String, on node: AdminNode, _ proxy: DetachedProxy) throws -> UsageReport {
+        let given = LimitSubject.bucketName(typed: typed)
         let place = try given.contains("/") ? locate(.bucket, given, on: node) : nil
         let name = place?.bucket ?? Array(given.utf8)
         let owners =

@@ -86,14 +86,16 @@ final class EventCourier {
     }
 
     private func post(_ record: [UInt8], to webhook: Webhook, on loop: ProxyLoop) async -> Failure? {
-        let outcome = await OutboundRequest.send(request: webhook.request(Self.policy), body: record, on: loop)
+        let request = webhook.request(Self.policy)
+        let outcome = await OutboundRequest.send(request: request, body: record, on: loop)
         switch outcome.map({ Webhook.Status($0.status) }) {
         case .success(let status) where status.isDelivered: return nil
         case .success(let status):
             let reason = "the response status is \(status.code)"
             return status.isRefusal ? .refused(reason) : .unreachable(reason)
         case .failure(let error) where error.kind == .unreachable:
-            return .unreachable("the endpoint is unreachable, or has no valid certificate for that name")
+            let certificate = request.url.isTLS ? ", or has no valid certificate for that name" : ""
+            return .unreachable("the endpoint is unreachable" + certificate)
         case .failure: return .unreachable("no response was received")
         }
     }
