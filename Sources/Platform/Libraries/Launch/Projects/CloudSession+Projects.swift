@@ -18,8 +18,9 @@ extension CloudSession {
     /// The scope that has only this project.
     func scope(of id: String) -> ProjectScope { id == project ? .own : .other(id: id) }
 
-    /// The name of a project, or its id if it has been deleted.
+    /// The name of a project, or its id if it has been deleted or the user may not read it.
     func projectName(_ id: String) throws -> String {
+        guard isAdministrator || id == project else { return id }
         if let owner = DatabaseProject.owner(of: id) { return "\(try projectName(owner)) (databases)" }
         return try ifFound { try send(.identity, "GET", "/projects/\(id)") }?["project"]?["name"]?.string ?? id
     }

@@ -51,10 +51,7 @@ struct RewindHandlers: Sendable {
 
     private func rewind(_ call: Call, _ request: RewindVolumeRequest) throws -> VolumeView {
         let time = try Moment.instant(request.time)
-        let source = try context.read { try call.find(Volume.self, in: $0) }
-        try rewinding.requireInWindow(time, of: [source])
-        // The new volume belongs to the project whose data it has.
-        let call = try call.acting(in: source.projectID, context.world) ?? call
+        try rewinding.requireInWindow(time, of: context.read { [try call.find(Volume.self, in: $0)] })
         var creation = NewVolume()
         creation.sourceVolumeID = try call.pathID()
         creation.name = request.name
