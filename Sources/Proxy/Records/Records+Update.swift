@@ -23,17 +23,24 @@ extension Records {
     package func update(_ target: ObjectTarget, at timestamp: Timestamp? = nil, _ change: (ObjectRecord) -> ObjectHead?)
         async throws(OperationError) -> Timestamp?
     {
+        try await update(target, .head, at: timestamp, change)
+    }
+
+    private func update(
+        _ target: ObjectTarget, _ kind: RecordWrite.Kind, at timestamp: Timestamp?,
+        _ change: (ObjectRecord) -> ObjectHead?
+    ) async throws(OperationError) -> Timestamp? {
         for round in 0..<loop.limits.maximumWriteRounds {
             // An earlier round may have left its head, and its row, on some replica.
             if round > 0, try await !repair(target) { return nil }
-            let attempt = try await attempt(target, at: timestamp, isFirst: round == 0, change)
+            let attempt = try await attempt(target, kind, at: timestamp, isFirst: round == 0, change)
             if case .ended(let time) = attempt { return time }
         }
         throw OperationError(StorageFailure(.busy, "newer writes kept arriving"))
     }
 
-    /// Changes a head within the tick of its last change, so that clients see no other time. It does nothing if a client
-    /// has changed the record since it was read, and starts over if only its body has moved.
+    /// Changes the status of replication within the tick of the last change, so that clients see no other time. It does
+    /// nothing if a client has changed the record since it was read, and starts over if only its body has moved.
     func updateInTick(of record: ObjectRecord, at target: ObjectTarget, _ change: (ObjectHead) -> ObjectHead)
         async throws(OperationError)
     {
@@ -41,7 +48,9 @@ extension Records {
         for _ in 0..<loop.limits.maximumWriteRounds {
             let (changed, head) = (record.reply.timestamp, change(record.head))
             // The next moment is `ObjectMove`'s.
-            let stored = try await update(target, at: changed.next.next) { $0.reply.timestamp == changed ? head : nil }
+            let stored = try await update(target, .status, at: changed.next.next) {
+                $0.reply.timestamp == changed ? head : nil
+            }
             guard stored == nil, let moved = try await find(target), moved.reply.timestamp.ticks == changed.ticks,
                 moved.reply.dataTimestamp != record.reply.dataTimestamp, moved.type.written != nil
             else { return }
@@ -51,7 +60,8 @@ extension Records {
     }
 
     private func attempt(
-        _ target: ObjectTarget, at timestamp: Timestamp?, isFirst: Bool, _ change: (ObjectRecord) -> ObjectHead?
+        _ target: ObjectTarget, _ kind: RecordWrite.Kind, at timestamp: Timestamp?, isFirst: Bool,
+        _ change: (ObjectRecord) -> ObjectHead?
     ) async throws(OperationError) -> Attempt {
         // Under eventual consistency the first reply is enough, and it may have had a body that the others have lost.
         let found = try await lookUp(target, newest: !isFirst)
@@ -59,7 +69,8 @@ extension Records {
         let mayBeVersion = target.guards.contains(.reservedUpdates) || VersionName.decode(target.object) != nil
         if mayBeVersion, timestamp == nil, !target.isEventual { return try await attemptReserved(target, change) }
         guard let record = found.stored, let head = change(record) else { return .ended(nil) }
-        switch try await replaceHead(of: target, with: head, base: record.reply.dataTimestamp, at: timestamp) {
+        switch try await replaceHead(of: target, with: head, base: record.reply.dataTimestamp, at: timestamp, as: kind)
+        {
         case .stored(let time): return .ended(time)
         case .superseded: return .ended(nil)
         case .bodyChanged: return .needsRepair
@@ -67,10 +78,13 @@ extension Records {
     }
 
     /// Replaces the head of a record whose body was written at `base`, without reading or reserving it first.
-    func replaceHead(of target: ObjectTarget, with head: ObjectHead, base: Timestamp, at timestamp: Timestamp?)
+    func replaceHead(
+        of target: ObjectTarget, with head: ObjectHead, base: Timestamp, at timestamp: Timestamp?,
+        as kind: RecordWrite.Kind = .head
+    )
         async throws(OperationError) -> Replicas.HeadChange
     {
-        var write = RecordWrite(loop, .head, of: target, at: timestamp)
+        var write = RecordWrite(loop, kind, of: target, at: timestamp)
         while true {
             do {
                 guard try await write.prepare() else { return .superseded }

@@ -71,6 +71,7 @@ class ResticConversionTests(unittest.TestCase):
         self.command("rebalance", "status", "--watch", timeout=300)
         run_workers(self.store, "bucket-conversion")
         self.assertIsNone(self.conversion())
+        self.assertNotIn("records-below-policy", self.command("doctor", "--json", check=False).stdout)
         run_workers(self.store, "object-replicator")
         sync_replicas(self.store)
         self.command("verify", "AUTH_admin/restic", timeout=300)

@@ -272,6 +272,17 @@ class ConversionTests(SnapshotTestCase):
         self.assertEqual(self.bucket.head_object(Key="o")["StorageClass"], "CODED")
         self.assertEqual((policy_of_part(), read(self.bucket, "o")), ("coded", b"body"))
 
+    def test_a_paced_conversion_shows_its_progress(self):
+        for number in range(6):
+            self.put(str(number), os.urandom(SIZE))
+        self.command("workers", "pace", "bucket-conversion", SIZE // 2)
+        self.addCleanup(self.command, "workers", "pace", "bucket-conversion", 0)
+        self.start("pair")
+        moved = eventually(lambda: self.shown().get("conversion", {"bytes": 6 * SIZE})["bytes"], "it shows progress")
+        self.assertLess(moved, 6 * SIZE)
+        self.command("workers", "pace", "bucket-conversion", 0)
+        run_workers(self.store, "bucket-conversion")
+
     def test_a_new_bucket_starts_in_its_policy(self):
         self.command("bucket", "create", "born-coded", "--storage-policy", "coded")
         self.addCleanup(Bucket(self.s3, "born-coded").delete_bucket)

@@ -46,6 +46,22 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func theStatusOfReplicationKeepsNoCopy() async throws {
+        let cluster = try await Self.cluster()
+        #expect(await cluster.put("o", [1]).isStored)
+        let snapshot = try await cluster.takeSnapshot()
+        let place = try await cluster.place("o", in: "c", at: nil)
+        try await cluster.run { loop in
+            let record = try #require(try await loop.records.find(place))
+            try await loop.records.updateInTick(of: record, at: place) { $0.with(S3Item.replication, "FAILED".bytes) }
+        }
+        #expect(try await cluster.shown("o")?.head.item(S3Item.replication) == "FAILED".bytes)
+        #expect(await cluster.list { $0.prefix = KeptName.prefix }?.isEmpty == true)
+        #expect(await cluster.delete("o").isStored)
+        #expect(try await cluster.shown("o", at: snapshot)?.body == [1])
+        try await cluster.stop()
+    }
+
     @Test func eachSnapshotFindsItsOwnRecord() async throws {
         let cluster = try await Self.cluster()
         let states: [[UInt8]?] = [nil, [1], [1], [2], nil, nil, [3], nil]

@@ -1,5 +1,6 @@
 import ClusterMap
 import Diagnostics
+import ErasureCoding
 import LocalNode
 import Monitoring
 import Proxy
@@ -9,7 +10,7 @@ import StorageWire
 /// Finds converted buckets whose storage policy has since been raised above that of their records.
 enum ConvertedBuckets {
     static func findings(map: ClusterMap, client: ClusterClient, nodes: [NodeView]) throws -> [Finding] {
-        let replicas = map.rings.objects.map { Int($0.replicaCount) }
+        let replicas = zip(map.policies, map.rings.objects).map { $0.erasure?.replicas ?? Int($1.replicaCount) }
         guard Set(replicas).count > 1 else { return [] }
         let (heads, isComplete) = try BucketSearch(map: map, client: client).find(on: nodes) { head in
             let (records, bodies) = (Int(head.policy), Int(head.bodyPolicy))

@@ -6,7 +6,11 @@ import StorageWire
 /// No reservation is needed. The fence lets only writes of the present epoch replace an older record, and each of
 /// them keeps that record first.
 struct RecordWrite {
-    enum Kind { case body, head, deletion }
+    enum Kind {
+        case body, head, deletion
+        /// A change of the head at a given time that snapshots do not show. It keeps the label, and no copy.
+        case status
+    }
 
     private(set) var target: ObjectTarget
     /// The timestamp to send, if the caller has given one.
@@ -54,6 +58,10 @@ struct RecordWrite {
             }
             // A replica that took an earlier attempt would keep its label. Rivals in one tick differ by 1.
             time = Timestamp(rawValue: given.rawValue + 2 * UInt64(repeats))
+        }
+        if kind == .status, !isInherited, history.sees(shown) {
+            (label, target) = (shown.label.epoch, target.unstamped())
+            return true
         }
         try await loop.records.keep(shown, at: target)
         return true

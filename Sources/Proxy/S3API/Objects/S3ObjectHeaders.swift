@@ -80,6 +80,7 @@ enum S3ObjectHeaders {
             case S3Item.tags:
                 headers.append("x-amz-tagging-count", item.value.split(separator: UInt8(ascii: "&")).count)
             case S3Item.redirect: headers.append("x-amz-website-redirect-location", bytes: item.value)
+            case S3Item.replication where object.permit.bucket.isSnapshot: continue
             case S3Item.replication: headers.append("x-amz-replication-status", bytes: item.value)
             case S3Item.replicaOrigin: headers.append("x-ringfort-origin", bytes: item.value)
             case S3Item.sourceKey: headers.append("x-ringfort-source-key", bytes: item.value)

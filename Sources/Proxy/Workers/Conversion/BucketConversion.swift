@@ -15,6 +15,9 @@ final class BucketConversion {
     /// A body is stored twice while it moves, so the new copies that are under way take only a share of its size.
     private let maxBytesUnderWay: Int64
     private var bytesUnderWay: Int64 = 0
+    /// The rest of the present step, and the names in it that are still to be moved.
+    private var rowsAhead: ArraySlice<TableRow> = []
+    private var unmoved: Set<[UInt8]> = []
     private var failuresInARow = 0
     /// The last record that this run has left to the next scan.
     private var skipped = "an object"
@@ -32,7 +35,7 @@ final class BucketConversion {
     /// The progress advances after so many rows, or fewer if they have so many bytes.
     private static let (stepRows, stepBytes): (Int, Int64) = (256, 256 << 20)
     private static let saveInterval = TimeAmount.seconds(2)
-    private static let pause = TimeAmount.milliseconds(5)
+    private static let (pause, maxPause) = (TimeAmount.milliseconds(5), TimeAmount.milliseconds(500))
     private static let shareUnderWay: Int64 = 22
 
     private var loop: ProxyLoop { walk.loop }
@@ -118,19 +121,38 @@ final class BucketConversion {
         let large = rows.filter {
             $0.storedBytes > loop.limits.largestReplicatedBody && UploadName.policy(of: $0.name) == nil
         }
+        (rowsAhead, unmoved) = (rows[...], Set(large.map(\.name)))
         try await walk.forEach(large, width: Self.width, pacedBy: control) { [self] row async throws(OperationError) in
             try await convert(row)
+            try await advance()
         }
-        progress.marker = rows.last?.name ?? progress.marker
-        progress.bytes += rows.reduce(0) { $0 + $1.storedBytes }
-        if loop.eventLoop.now - saved.at > Self.saveInterval { try await save() }
+        unmoved = []
+        try await advance()
+    }
+
+    /// Takes the progress up to the first row that has yet to move, and saves it from time to time.
+    private func advance() async throws(OperationError) {
+        while let row = rowsAhead.first, !unmoved.contains(row.name) {
+            progress.marker = row.name
+            progress.bytes += row.storedBytes
+            rowsAhead.removeFirst()
+        }
+        guard loop.eventLoop.now - saved.at > Self.saveInterval, failuresInARow == 0 || rowsAhead.isEmpty else {
+            return
+        }
+        saved.at = loop.eventLoop.now
+        try await save()
     }
 
     /// A record that fails is left to the next scan, unless all do.
     private func convert(_ row: TableRow) async throws(OperationError) {
         let bytes = row.storedBytes
         let extra = loop.cluster.diskBytes(of: bytes, in: facts.bodyPolicy, isSmall: false)
-        while bytesUnderWay > 0, bytesUnderWay + extra > maxBytesUnderWay { await loop.sleep(Self.pause) }
+        while let wait = bytesUnderWay > 0 && bytesUnderWay + extra > maxBytesUnderWay
+            ? Self.pause : control.timeToNextStep()
+        {
+            await loop.sleep(min(wait, Self.maxPause))
+        }
         bytesUnderWay += extra
         defer { bytesUnderWay -= extra }
         for _ in 0..<Self.attempts {
@@ -148,7 +170,10 @@ final class BucketConversion {
                 failuresInARow = 0
                 _ = control.step(bytes)
             }
-            guard outcome == .postponed else { return }
+            guard outcome == .postponed else {
+                unmoved.remove(row.name)
+                return
+            }
             await loop.sleep(ObjectRead.pause)
         }
         progress.hasSkipped = true
@@ -178,6 +203,7 @@ final class BucketConversion {
     }
 
     private func save() async throws(OperationError) {
+        let progress = progress
         guard progress != saved.progress else { return }
         _ = try await currentFacts()
         try await loop.replicas.update(bucket, metadata: [progress.header])

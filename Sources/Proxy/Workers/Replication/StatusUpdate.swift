@@ -57,7 +57,7 @@ struct StatusUpdate {
         else { return false }
         let change = try? await link.loop.records.replaceHead(
             of: known.place, with: known.head.with(S3Item.replication, status.stored), base: known.reply.dataTimestamp,
-            at: known.reply.timestamp.next.next)
+            at: known.reply.timestamp.next.next, as: .status)
         if case .stored? = change { return true }
         return false
     }
