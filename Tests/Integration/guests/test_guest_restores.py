@@ -1,7 +1,6 @@
 """OpenTofu builds web servers and a PostgreSQL in real guests. A deleted server and a dropped table come back."""
 # run.py: level=test-all part=tools alone=always
 
-import time
 import unittest
 
 from harness import isolation
@@ -87,19 +86,16 @@ class MistakeTests(unittest.TestCase):
 
         eventually(has_archive, "the first base backup is done", BOOT_SECONDS, pause=1)
         database(f"{PostgreSQL.schema} INSERT INTO numbers VALUES (1), (2), (3);")
-        # A restore goes to a whole second, which has to lie between the two statements.
-        moment = int(float(database("SELECT extract(epoch FROM now());"))) + 1
-        eventually(lambda: float(database("SELECT extract(epoch FROM now());")) > moment + 1, "the second is over")
+        before = database("""SELECT to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');""")
         tofu.assert_no_change()
 
-        database("DROP TABLE numbers;")
+        database("SELECT pg_sleep(1); DROP TABLE numbers;")
         (server,) = api("GET", "servers?name=web-0")["servers"]
         api.remove(server["id"])
         await_responses_from("web-1")
 
         ringfort("trash", "restore", "web-0", "--data", cloud.data, timeout=BOOT_SECONDS)
-        before = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(moment))
-        ringfort("database", "restore", "shop", "--time", before, "--data", cloud.data, timeout=2 * BOOT_SECONDS)
+        ringfort("database", "restore", "shop", "--to", before, "--data", cloud.data, timeout=2 * BOOT_SECONDS)
         await_responses_from("web-0", "web-1")
         self.assertEqual(database.wait().numbers(), {1, 2, 3})
         tofu.assert_no_change()

@@ -157,10 +157,10 @@ class SameMachineTests(RestoreTestCase):
         changing |= {"provisioning_status", "operating_status"}
         return [{key: value for key, value in one.items() if key not in changing} for one in documents]
 
-    def from_trash(self):
+    def from_trash(self, status="ACTIVE"):
         item = self.user("GET", "/volume/v3/trash?kind=server")["items"][0]["id"]
         restore = self.user("POST", f"/volume/v3/trash/{item}/restore", {"restore": {}})["restore"]
-        self.user.settle(restore["resource_id"])
+        self.user.settle(restore["resource_id"], status)
         return restore
 
     def test_it_comes_back_from_the_trash_and_from_a_backup(self):
@@ -206,6 +206,14 @@ class SameMachineTests(RestoreTestCase):
         restored, report = self.restore(backup)
         self.assertEqual((restored["id"], restored["server_groups"]), (self.server, groups))
         self.assertIn("has not recorded its addresses", report["message"])
+
+    def test_an_administrators_lock_outlasts_the_trash(self):
+        self.admin.do(self.server, "pause", "PAUSED")
+        self.admin("POST", f"servers/{self.server}/action", {"lock": None})
+        self.admin.remove(self.server)
+        self.from_trash("SHUTOFF")
+        self.refused(409, "POST", f"servers/{self.server}/action", {"os-start": None}, says="locked")
+        self.admin.remove(self.server)
 
     def test_what_has_been_given_away_is_named_and_not_taken(self):
         user, address = self.user, self.floating["floating_ip_address"]

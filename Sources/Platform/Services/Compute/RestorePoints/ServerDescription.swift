@@ -50,7 +50,7 @@ struct ServerDescription: StoredValue {
     struct Trashed: StoredValue {
         let flavor: Flavor
         let disks: [ServerDisk]
-        let userData, postedPassword: String?
+        let userData, postedPassword, lockedBy, lockedReason: String?
         let wasOff: Bool
     }
 
@@ -171,8 +171,10 @@ extension Context {
         var description = ServerDescription(server, ports: try ports(of: server, requestID))
         description.trashed = .init(
             flavor: server.flavor, disks: server.protectedDisks.filter { $0.state == .attached },
-            userData: server.userData, postedPassword: server.postedPassword,
-            wasOff: [.stopped, .shelved].contains(server.vmState))
+            userData: server.userData, postedPassword: server.postedPassword, lockedBy: server.lockedBy,
+            lockedReason: server.lockedReason,
+            wasOff: [.stopped, .shelved].contains(server.vmState) || server.lockedBy != nil && server.vmState != .active
+        )
         return description
     }
 

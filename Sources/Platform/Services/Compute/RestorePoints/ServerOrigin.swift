@@ -134,6 +134,9 @@ struct ServerOrigin {
         }
         if !given.$tags.isGiven { server.tags = past.tags }
         if !given.settings.$description.isGiven { server.description = past.description }
+        // Otherwise a member could lift an administrator's lock by a restore.
+        server.lockedBy = past.trashed?.lockedBy
+        server.lockedReason = past.trashed?.lockedReason
         // Under a new id, the guest would run it a second time.
         if isSameMachine, let trashed = past.trashed {
             server.userData = trashed.userData
