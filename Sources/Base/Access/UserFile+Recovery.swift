@@ -1,10 +1,10 @@
 /// Carrying the entries to a cluster with another key.
 extension UserFile {
     /// Calls `body` with each entry and its secrets in the clear. What only concerns this cluster's tokens or its
-    /// freed names is left out, and so are the `SiteIdentities`.
+    /// freed names is left out, and so are the `SiteIdentities` but one.
     package func exportEntries(_ body: ([UInt8]) throws -> Void) rethrows {
-        let omitted = [FreedNames.account, SiteIdentities.account]
-        for entry in entries.values where !omitted.contains(entry.user.account) && entry.user.signOut == nil {
+        for entry in entries.values where entry.user.signOut == nil && !SiteIdentities.isLocal(entry, to: self) {
+            guard entry.user.account != FreedNames.account else { continue }
             let end = entry.line.lastIndex(of: UInt8(ascii: " ")) ?? 0
             var text = Array(entry.line[..<end])
             text.append(UInt8(ascii: "\n"))
@@ -72,7 +72,15 @@ package struct UserAdoption {
         }
         var shared: Set<[UInt8]> = []
         for entry in all where entry.user.account != UserFile.revocationAccount {
-            guard accounts?.contains(Self.text(entry.user.account)) ?? true else { continue }
+            let namesSite = entry.user.account == SiteIdentities.account
+            guard accounts?.contains(Self.text(namesSite ? SiteIdentities.firstProject : entry.user.account)) ?? true
+            else { continue }
+            guard !namesSite else {
+                let digests = file.digests
+                try SiteIdentities.noteRecovery(of: entry.user, in: &file, now: now)
+                hasChanges = hasChanges || file.digests != digests
+                continue
+            }
             let user = translated(entry.user)
             if entry.isRemoved {
                 // It can say that a `Deny` was removed with the user, which their buckets' rules must not outlive.

@@ -66,6 +66,10 @@ class TwoCloudsTests(unittest.TestCase):
         pair, deleted = bea.make_pair(), bea.make_pair()
         iam_key = add_application(service("iam", self.east, pair), "app")
         self.wait_until(True, pair, deleted, iam_key)
+        blob = json.dumps({"access": pair["AccessKeyId"], "secret": "another"})
+        namesake = {"credential": {"type": "ec2", "blob": blob, "project_id": "admin"}}
+        west_admin = VolumeAPI(self.west, self.west.cloud_port)
+        self.assertEqual(west_admin.status("POST", "/identity/v3/credentials", namesake), 409)
         bea.api("DELETE", f"{bea.pairs}/{deleted['AccessKeyId']}")
         self.wait_until(False, deleted)
         for kind, keys in (("user", [pair]), ("project", [pair, iam_key])):

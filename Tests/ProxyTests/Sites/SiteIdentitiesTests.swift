@@ -12,7 +12,8 @@ import Testing
         west = try SimulatedSite("west", clock: 170_000_000_000_000)
     }
 
-    private func cloud(keys: [[UInt8]], isEnabled: Bool = true) -> SiteIdentities.Own {
+    private func cloud(keys: [[UInt8]], isEnabled: Bool = true, in other: String? = nil) -> SiteIdentities.Own {
+        let project = other ?? project
         var own = SiteIdentities.Own()
         own.projects[project] = isEnabled
         for key in keys {
@@ -65,6 +66,31 @@ import Testing
             try await recovered.settle(with: west)
             #expect(works(at: west) == isValid && !works(at: recovered))
         }
+    }
+
+    @Test func aPairOfTheFirstProjectThatWasDeletedAfterARecoveryStaysSo() async throws {
+        try publish(cloud(keys: [key], in: "admin"), at: east)
+        try await east.settle(with: west)
+        #expect(works(at: west))
+        let recovered = try SimulatedSite("north", clock: east.clock)
+        var copy = UserFile(clusterKey: ClusterKey(secret: [1]))
+        try east.users.exportEntries { try copy.insertExported($0) }
+        var adoption = UserAdoption(of: copy, renamed: [:], accounts: nil, now: recovered.now())
+        try adoption.apply(to: &recovered.users)
+        #expect(adoption.counts == [:])
+        try await recovered.settle(with: west)
+        #expect(!works(at: west) && !works(at: recovered))
+        try publish(cloud(keys: [key], in: "admin"), at: recovered)
+        try await recovered.settle(with: west)
+        #expect(works(at: west))
+    }
+
+    @Test func aNamesakeOfAKeyPairIsNamedAndLeavesNoTrace() async throws {
+        let other = String(repeating: "cd", count: 16)
+        try publish(cloud(keys: [key]), at: east)
+        try await east.settle(with: west)
+        #expect(try publish(cloud(keys: [key], in: other), at: west).map { $0.contains("same access key") } == [true])
+        #expect(try publish(cloud(keys: [], in: other), at: west) == [] && works(at: west))
     }
 
     @Test func keyPairsBeyondTheirShareAreNamedAndPushNoneOut() async throws {

@@ -35,21 +35,19 @@ package struct SiteIdentities {
     // MARK: Other sites' projects and keys
 
     /// `nil` unless the project is another site's.
-    package func isEnabled(project: [UInt8]) -> Bool? {
-        foreign(Self.projectPrefix + project).map { $0.key == Self.on }
-    }
+    package func isEnabled(project: [UInt8]) -> Bool? { state(ofProject: project).map { $0.key == Self.on } }
 
     /// Who signs with a key pair of another site, and with which secret.
-    func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
-        guard let entry = foreign(Self.subject(ofKey: accessKey)), let answer = answer(in: entry), now < answer.expiry
-        else { return nil }
+    package func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
+        guard let answer = answers(Self.subject(ofKey: accessKey)).first(where: { now < $0.expiry }) else { return nil }
         return answer.identity.map { ($0, answer.secret) }
     }
 
     /// Of the other sites' key pairs that have not been revoked.
     package var keyPairs: [Identity] {
-        entries(Self.keyPrefix).filter { foreign(Self.subject(of: $0))?.name == $0.name }
-            .compactMap { answer(in: $0)?.identity }.filter { file.revocationTime(of: $0.credential?.id ?? "") == nil }
+        answers(Self.keyPrefix).compactMap(\.identity).filter {
+            file.revocationTime(of: $0.credential?.id ?? "") == nil
+        }
     }
 
     /// The same for `ringfort user revoke`.
@@ -63,23 +61,44 @@ package struct SiteIdentities {
         }
     }
 
-    /// A key pair counts only while its project is enabled at the same site.
-    private func answer(in entry: UserFile.User) -> IdentityAnswer? {
-        guard entry.key == Self.on, let answer = entry.policies.first.flatMap({ IdentityAnswer(encoded: $0.document) }),
-            let project = answer.identity?.projectID.map({ Array($0.utf8) })
-        else { return nil }
-        guard project != Self.firstProject else { return answer }
-        let state = foreign(Self.projectPrefix + project)
-        return state?.key == Self.on && state.map(Self.site(of:)) == Self.site(of: entry) ? answer : nil
+    /// A key pair counts only while its project is enabled, and has not been recovered at another site.
+    private func answers(_ prefix: [UInt8]) -> [IdentityAnswer] {
+        entries(prefix).compactMap { entry in
+            let site = Self.site(of: entry)
+            guard site != file.siteName,
+                let answer = entry.policies.first.flatMap({ IdentityAnswer(encoded: $0.document) }),
+                let project = answer.identity?.projectID.map({ Array($0.utf8) })
+            else { return nil }
+            guard project != Self.firstProject else { return isRecovered(site) ? nil : answer }
+            return state(ofProject: project).map { $0.key == Self.on && Self.site(of: $0) == site } == true
+                ? answer : nil
+        }
     }
 
     /// The entry that decides, unless that is this site's own. A recovered cloud has the ids of the lost one, so the
     /// site that has had them last decides.
-    private func foreign(_ subject: [UInt8]) -> UserFile.User? {
+    private func state(ofProject id: [UInt8]) -> UserFile.User? {
         guard file.index.accounts[Self.account] != nil else { return nil }
-        let all = entries(subject + [UInt8(ascii: ".")])
+        let all = entries(Self.projectPrefix + id + [UInt8(ascii: ".")])
         return all.contains { Self.site(of: $0) == file.siteName } ? nil : all.max { $0.created < $1.created }
     }
+
+    // MARK: Recovery
+
+    /// Whether a copy of the cloud leaves the entry out. It has that of the first project, which names the site.
+    static func isLocal(_ entry: UserEntry, to file: UserFile) -> Bool {
+        let kept = projectPrefix + firstProject + [UInt8(ascii: ".")] + file.siteName
+        return entry.user.account == account && (entry.isRemoved || entry.user.name != kept)
+    }
+
+    /// Ends the key pairs of that site's first project at every site, because the recovered cloud decides about them.
+    static func noteRecovery(of entry: UserFile.User, in file: inout UserFile, now: UInt64) throws(UserFile.Failure) {
+        let site = site(of: entry)
+        guard site != file.siteName, !SiteIdentities(file).isRecovered(site) else { return }
+        try file.markRevoked("site/\(site.siteText)", now: now)
+    }
+
+    private func isRecovered(_ site: [UInt8]) -> Bool { file.revocationTime(of: "site/\(site.siteText)") != nil }
 
     // MARK: Names
 
@@ -107,7 +126,8 @@ package struct SiteIdentities {
     ///
     /// - Parameter now: in 10-microsecond ticks since 1970.
     package static func publish(_ own: Own, to file: inout UserFile, now: UInt64) throws(UserFile.Failure) -> [String] {
-        let all = SiteIdentities(file).entries([])
+        let before = SiteIdentities(file)
+        let all = before.entries([])
         let present = Set(all.filter { site(of: $0) == file.siteName }.map(subject(of:)))
         let contested = Set(all.filter { site(of: $0) != file.siteName }.map(subject(of:)))
         var (kept, skipped) = (Set<[UInt8]>(), [String]())
@@ -129,7 +149,9 @@ package struct SiteIdentities {
             counts[project, default: 0] += 1
             let encoded = answer.encoded
             let reason: String
-            if identity.storeUser.map(UserFile.User.administrators.contains) == true {
+            if project.utf8.elementsEqual(firstProject), before.isRecovered(file.siteName) {
+                reason = "another cloud has recovered this one's first project"
+            } else if identity.storeUser.map(UserFile.User.administrators.contains) == true {
                 reason = "each site has its own \(identity.displayName)"
             } else if counts[project, default: 0] > maxKeyPairsPerProject {
                 reason = "project \(project) has over \(maxKeyPairsPerProject)"
@@ -137,16 +159,17 @@ package struct SiteIdentities {
                 reason = "its user has too many groups"
             } else if try set(subject, isOn: true, answer: encoded, in: &file, now: now) {
                 kept.insert(subject)
-                continue
+                guard !before.answers(subject).isEmpty else { continue }
+                reason = "the other site has a key pair with the same access key"
             } else {
                 reason = "the users file has no room"
             }
             skipped.append("key pair \(identity.credential?.id ?? "") (\(reason))")
         }
-        for subject in present.union(contested.intersection(pairs.map(\.subject))).subtracting(kept) {
+        for subject in present.subtracting(kept) {
             // Without this entry, that of a lost site would count again, or a suspension would end at the other site.
             let project = Array(subject.dropFirst(projectPrefix.count))
-            if contested.contains(subject) || subject.starts(with: projectPrefix) && file.isSuspended(project) {
+            if subject.starts(with: projectPrefix), contested.contains(subject) || file.isSuspended(project) {
                 _ = try set(subject, isOn: false, in: &file, now: now)
             } else {
                 try file.remove(account: account, name: subject + [UInt8(ascii: ".")] + file.siteName, now: now)

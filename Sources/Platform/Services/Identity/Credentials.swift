@@ -10,6 +10,8 @@ struct Credentials: Sendable {
     /// Seal what is stored.
     let keys: FernetKeys
     let makers: CredentialMakers
+    /// Have the key pairs of a linked site.
+    let storeUsers: UserDirectory?
     let now: @Sendable () -> Int64
 
     private static let ec2 = "ec2"
@@ -157,6 +159,10 @@ struct Credentials: Sendable {
         try expectRoom(for: user, rows)
         guard type == Self.ec2, let access = Self.member("access", of: blob) else { return }
         try expectFree(access, rows)
+        let seconds = UInt64(clamping: now())
+        guard storeUsers?.users(now: seconds, { SiteIdentities($0).signer(Array(access.utf8), now: seconds) }) == nil else {
+            throw Fault.conflict("The linked site has a key pair with this access key.")
+        }
         let key = CredentialChain.id(ofIdentityKey: Array(access.utf8))
         let extra = try makers.extra(of: key, user: user, project: project, madeBy: caller?.credential, rows)
         try rows.run("UPDATE credential SET extra = ? WHERE id = ?", [.text(extra), .text(id)])

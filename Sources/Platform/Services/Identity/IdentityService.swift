@@ -35,7 +35,7 @@ package final class IdentityService: Sendable {
         database = try Database(path: path, migrations: Schema.migrations)
         self.secrets = secrets
         makers = CredentialMakers(ledger: ledger, now: now)
-        credentials = Credentials(database: database, keys: secrets, makers: makers, now: now)
+        credentials = Credentials(database: database, keys: secrets, makers: makers, storeUsers: storeUsers, now: now)
         hashes = PasswordHashes(keys: secrets, mayEncrypt: encryptsHashes, now: now)
         let throttle = signIns ?? SignInThrottle { Double(now()) }
         authentication = Authentication(
