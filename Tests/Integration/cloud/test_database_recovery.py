@@ -50,8 +50,8 @@ class LostSiteTests(unittest.TestCase):
         user("PUT", f"/networking/v2.0/routers/{router}/add_router_interface", {"subnet_id": subnet})
         fields = {"datastore": "secure", "access": {"is_public": True}}
         first, second = (user.create(**fields) for _ in range(2))
-        backup = user.back_up(first)["id"]
-        user.wait(second, lambda one: "restorable_from" in one["archive"])
+        backup, other = (user.back_up(instance)["id"] for instance in (first, second))
+        user.create(**fields)
         addresses = [user.show(instance)["ip"] for instance in (first, second)]
         (folder / "ca.pem").write_text(user("GET", f"instances/{first}/certificate")["certificate"]["pem"])
         taken = ringfort.ringfort_json("cloud", "backup", "create", "--data", self.store.data)
@@ -63,13 +63,12 @@ class LostSiteTests(unittest.TestCase):
         self.assertCountEqual(self.reserved(), [own[0] for own in addresses])
         name = user.cloud.name
         user = DatabaseAPI(ComputeAPI(self.store, self.store.cloud_port, name, "secret", name))
-        (automatic,) = user("GET", f"backups?instance_id={second}")["backups"]
         restored = user.settle(user.launch(restorePoint={"backupRef": backup}, **fields))
         self.assertEqual((restored["ip"], restored.get("fault")), (addresses[0], None))
         given = self.agents.by_server[self.admin.show(restored["id"])["server_id"]].given
         verify = ["openssl", "verify", "-CAfile", folder / "ca.pem", "-verify_ip", addresses[0][1]]
         subprocess.run(verify, input=given["certificate"].encode(), check=True, capture_output=True)
-        user.remove(automatic["id"], "backups")
+        user.remove(other, "backups")
         self.assertEqual(self.reserved(), addresses[0][:1])
 
 

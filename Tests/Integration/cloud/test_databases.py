@@ -646,12 +646,18 @@ class PostgreSQLTests(OnPostgreSQL, DatabaseTests):
 @full_only
 class CloudRestoreTests(DatabaseTestCase):
     def test_a_restore_of_the_cloud_keeps_newer_instances_and_revives_no_deleted_one(self):
-        old = self.user.create()
+        self.admin.register(SECURE)
+        old = self.user.create(datastore="secure")
         backup = ringfort.ringfort_json("cloud", "backup", "create", "--data", self.store.data)["name"]
         self.user.remove(old)
-        new = self.user.create()
+        new = self.user.create(datastore="secure")
         listed = ringfort.ringfort_json("cloud", "restore", backup, "--data", self.store.data)["resources"]
         outcomes = {one["id"]: one["outcome"] for one in listed if one["kind"] == "database instance"}
         self.assertEqual(outcomes, {old: "deleted", new: "kept"})
-        self.user.act(new, "restart")
+        endpoints = [port["fixed_ips"][0]["ip_address"] for port in self.hidden("ports") if not port["device_id"]]
+        self.assertEqual(endpoints, self.user.show(new)["ip"])
+        # The monitor holds the instance for a moment, to route its address again.
+        restart = ("POST", f"instances/{new}/action", {"restart": {}})
+        eventually(lambda: self.user.send(*restart).status == 202, "the restart is accepted")
+        self.user.settle(new)
         self.user.back_up(new)

@@ -102,6 +102,8 @@ package struct DatabaseInstanceView: Document {
     package var created = Moment.blank
     package var updated = Moment.blank
     package var port = 0
+    /// When its build, or its last restore, has succeeded.
+    @Field([.omitsNil, .time(.microseconds)]) package var launchedAt: Moment?
     @Field(.omitsNil) package var locality: DatabaseLocality?
     @Field(.omitsNil) package var serviceStatusUpdated: Moment?
     @Field(.omitsNil) package var addresses: [Address]?

@@ -72,6 +72,11 @@ extension DatabaseService {
 }
 
 extension Context {
+    /// Whether none of a backup's copies is locked, protected or read-only.
+    func isDeletable(_ backup: Backup) throws -> Bool {
+        try !copies(of: backup.id.text, in: backup.projectID).contains { $0.isLocked || $0.isProtected || $1 }
+    }
+
     fileprivate func copies(of backup: String, in project: String) throws -> [(BackupView, isReadOnly: Bool)] {
         let volumes = try cloud(for: project, "").volumes
         let readOnly = try volumes.backupTargets().filter(\.isReadOnly).map(\.name)

@@ -21,7 +21,6 @@ extension DatabaseService {
             try merge.rows.run(
                 "DELETE FROM backup WHERE status <> 'completed' OR ifnull(volume_backup_id, '') NOT IN kept")
             try keepAddresses(in: merge, recovery)
-            try merge.rows.run("UPDATE backup SET user_id = '' WHERE user_id = ?", [.text(Backup.baseUser)])
             try recovery.count("backup", as: "database backups", in: merge)
             recovery.useImages(try merge.texts("SELECT image_id FROM instance ORDER BY id"))
             for (test, detail) in [
@@ -47,8 +46,21 @@ extension DatabaseService {
     }
 
     /// Instances and their backups stay as they are now.
-    package static let tables = ServiceTables(migrations: Schema.migrations, state: Schema.state, recovery: recovery) {
-        merge, restoration in
+    package static var tables: ServiceTables {
+        var tables = ServiceTables(migrations: Schema.migrations, state: Schema.state, recovery: recovery) {
+            try merge($0, $1)
+        }
+        // So do their endpoints, like what stacks have changed.
+        tables.prepare = { merge, restoration in
+            for row in try merge.rows.rows("SELECT nic FROM main.instance UNION SELECT nic FROM present.instance") {
+                let port = try row.value("nic", as: Instance.NIC.self).extras?.endpoint?.portID
+                if let port { restoration.changedByStacks.insert(port.text) }
+            }
+        }
+        return tables
+    }
+
+    private static func merge(_ merge: TableMerge, _ restoration: Restoration) throws {
         for table in ["datastore", "datastore_version", "configuration_group"] { try merge.unite(table) }
         try merge.unite(Archive.table)
         try merge.take(Authority.table)
@@ -74,6 +86,11 @@ extension DatabaseService {
                 "UPDATE \(table) SET \(ending), fault = ? WHERE id IN stale AND \(isRunning)",
                 [.text(Restoration.interruption)])
             restoration.needed.formUnion(try merge.texts("SELECT DISTINCT project_id FROM \(table)"))
+        }
+        // The instances' ports may have gone back to before a promotion. The monitor routes each endpoint again.
+        for var instance in try Instance.all(in: merge.rows) where instance.endpoint != nil {
+            instance.endpoint?.isRouted = false
+            try instance.update(in: merge.rows)
         }
     }
 }

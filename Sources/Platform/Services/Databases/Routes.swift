@@ -26,8 +26,9 @@ struct Routes {
         ]
         let scoped = groups.joined().map { route in
             var route = route.prefixed("/v1.0/{project}", route.handler)
-            route.rule.accepts = { caller, call in
-                caller.project.map { [$0.id, Self.ownProject].contains(call["project"]) } ?? false
+            route.rule.accepts = { [accepts = route.rule.accepts] caller, call in
+                accepts(caller, call)
+                    && caller.project.map { [$0.id, Self.ownProject].contains(call["project"]) } ?? false
             }
             return route
         }

@@ -9,7 +9,7 @@ extension Schema {
         StateTables("instance", owner: .project(), .namedBySteps),
         StateTables(
             Archive.table, owner: .project(),
-            .lost(.init("archives of database logs", "their base backups are listed as backups if the target has them"))
+            .lost(.init("archives of database logs", "they were only in the lost store"))
         ),
         StateTables("workflow", "lease", "outbox", owner: .cloud, .madeAgain),
     ]

@@ -72,7 +72,11 @@ package struct DatabaseInstances {
             let shown = try session.get(Received<DatabaseInstanceView>.self, .database, "/instances/\(id)")
             return ["BUILD", "RESTORING"].contains(shown.view.status) ? nil : shown
         }
-        if let problem = result.view.fault?.message { throw LaunchError(problem) }
+        let problem = result.view.fault?.message
+        guard let launched = result.view.launchedAt, launched != instance.launchedAt else {
+            throw LaunchError(problem ?? "the restore has failed")
+        }
+        if let problem { ProgressLog().step(problem) }
         let addresses = (result.view.ip ?? []).joined(separator: ", ")
         return CommandResult(result.document, "\(result.view.name) has the data of \(source), at \(addresses).")
     }
@@ -95,6 +99,7 @@ package struct DatabaseInstances {
     }
 
     private func find(backup name: String, of instance: DatabaseInstanceView) throws -> DatabaseBackupID {
+        guard !UUIDText.isOne(name) else { return DatabaseBackupID(name.lowercased()) }
         let backups = try session.get([DatabaseBackupView].self, .database, "/instances/\(instance.id)/backups")
         return try CloudSession.choose(name, among: backups.map { ($0.id, $0.name) }, "backup")
     }

@@ -108,14 +108,17 @@ struct RecoveryPoint: StoredValue {
         -> (point: RecoveryPoint, backup: Backup)
     {
         let wanted = text == "latest" ? nil : Int(try Moment.instant(text) / 1000)
+        let isStalled = try Archiver.problem(of: instance, at: now, in: rows) != nil
         var windows: [String] = []
-        for archive in try Archive.all(of: instance.id, in: rows).reversed() {
+        let archives = try Archive.all(of: instance.id, in: rows)
+        for archive in archives.reversed() {
             let bases = try archive.usableBases(in: rows)
             guard let first = bases.first, let complete = archive.completeUntil else { continue }
             // What a running instance has committed is about to arrive.
-            let isLive = archive.label == instance.health.archive && instance.health.state == .healthy
+            let isLive = archive.label == instance.health.archive && instance.health.state == .healthy && !isStalled
             let end = isLive ? max(complete, now + archive.clockOffset) : complete
-            guard (first.time...end).contains(wanted ?? end) else {
+            // The end of an earlier archive is not the latest state, so it has to be asked for by its time.
+            guard wanted.map((first.time...end).contains) ?? (archive.id == archives.last?.id) else {
                 let (from, to) = (Moment(milliseconds: first.time + 999), Moment(milliseconds: end))
                 windows.append("from \(from.text(.secondsWithZone)) to \(to.text(.secondsWithZone))")
                 continue

@@ -7,7 +7,7 @@ import VirtualDisk
 struct ArchiveRetention {
     /// An instance has at most this many bases more than it keeps days, however much it writes.
     private static let spareBases = 8
-    /// In milliseconds: a base that could not be deleted, perhaps because it is locked, is tried again after this time.
+    /// In milliseconds: a base that could not be deleted is tried again after this time.
     private static let retryPause = 3_600_000
 
     let context: Context
@@ -116,9 +116,11 @@ struct ArchiveRetention {
                     """, [.text(Backup.baseUser), .integer(Int64(context.now - Self.retryPause))], in: rows
             ).filter { !listed.contains($0.id) }
         }
-        guard try !context.read(unlisted).isEmpty else { return }
+        // The deletion of one that an administrator has protected would wait forever.
+        let due = Set(try context.read(unlisted).filter(context.isDeletable).map(\.id))
+        guard !due.isEmpty else { return }
         try context.start(in: nil) { rows in
-            try unlisted(in: rows).map {
+            try unlisted(in: rows).filter { due.contains($0.id) }.map {
                 try DeleteBackup(beginning: $0, "req-\(context.world.newID())", context, in: rows)
             }
         }

@@ -51,7 +51,10 @@ struct Archiver: Sendable {
             Archive.Base(backupID: backup.id, firstFile: archive.files, bytes: archive.bytes, begunAt: now))
         archive.attemptedAt = now
         try archive.update(in: rows)
-        return CreateBackup(header: OperationHeader(for: instance, requestID, context.world), backupID: backup.id)
+        // Beside the log, so that neither a restore nor a deletion depends on an outside target.
+        return CreateBackup(
+            header: OperationHeader(for: instance, requestID, context.world), backupID: backup.id,
+            target: BackupTargetView.local)
     }
 
     /// Has the guest's waiting files stored. A long series goes on after the other projects' turns.
@@ -70,6 +73,7 @@ struct Archiver: Sendable {
         }
     }
 
+    /// A note, because an instance's owner can cause it. An outage of the store is a problem of its own.
     var healthCheck: HealthCheck {
         HealthCheck("database-archives", every: .seconds(10), grace: .seconds(60)) { outcome in
             let stalled = try context.read { rows in
@@ -83,10 +87,10 @@ struct Archiver: Sendable {
             let subjects = stalled.map {
                 Finding.Subject($0.instance.id.text, project: $0.instance.projectID, message: "Database \($0.text).")
             }
-            let finding = Finding.problem(
+            let finding = Finding.note(
                 "database-archive-stalled",
                 "These databases cannot be restored to their latest commits: \(Finding.list(stalled.map(\.text))).",
-                fix: "Check the store's free space, the default backup target, and the instances' log `error`. "
+                fix: "Check the store's free space, and the instances' log `error`. "
                     + "Archiving goes on by itself.")
             outcome.findings.append(finding.about(subjects: subjects))
         }

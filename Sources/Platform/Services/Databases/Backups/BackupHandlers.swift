@@ -115,10 +115,7 @@ struct BackupHandlers: Sendable {
     private func requireDeletableCopies(_ call: Call) throws {
         let backup = try context.read { try call.find(Backup.self, in: $0) }
         try OperatorBackup.requireAccess(call, toBackupOf: backup.userID)
-        let volumes = try context.cloud(for: backup.projectID, call.id).volumes
-        for copy in try volumes.list(BackupView.self, named: backup.id.text) {
-            let isReadOnly = try volumes.backupTargets().contains { $0.name == copy.container && $0.isReadOnly }
-            guard copy.isLocked || copy.isProtected || isReadOnly else { continue }
+        guard try context.isDeletable(backup) else {
             throw Fault(422, "Backup \(backup.id) cannot be deleted because it is locked, protected or read-only.")
         }
     }

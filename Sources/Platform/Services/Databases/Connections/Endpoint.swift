@@ -73,16 +73,17 @@ extension Instance {
 extension Resources {
     /// Creates the endpoint's port, at the preferred address if that is free. Without one it needs the instance's port.
     func createEndpoint(preferring preferred: String?) throws {
-        guard let endpoint = instance.endpoint, endpoint.portID == nil else { return }
+        guard let endpoint = instance.endpoint, !endpoint.isRouted else { return }
         var fields = PortView()
         fields.name = DatabaseProject.endpointName
         fields.networkID = instance.nic.networkID
         fields.securityGroups = []
         var port: PortView?
-        if let text = instance.launchedAt == nil ? instance.nic.ipAddress ?? preferred : nil, !text.contains(":") {
+        let required = instance.launchedAt == nil ? instance.nic.ipAddress : nil
+        if let text = endpoint.address ?? required ?? preferred, !text.contains(":") {
             fields.requestedIPs = [PortView.IPRequest(ipAddress: try IPAddress(requested: text))]
             port =
-                try instance.nic.ipAddress == nil
+                try required == nil
                 ? ensureIfFree(fields, of: endpoint.id) : ensure(fields, of: endpoint.id)
         }
         if port == nil {

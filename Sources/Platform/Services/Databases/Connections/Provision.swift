@@ -64,7 +64,7 @@ struct Provision {
                     && time(of: instance.health.provision) ?? 0 < context.now - renewal - day
             }
             guard !late.isEmpty else { return }
-            let finding = Finding.problem(
+            let finding = Finding.note(
                 "database-certificate-overdue",
                 "The certificates of these databases have not been renewed: \(Finding.list(late.map(\.title))).",
                 fix: "Read their log `guest`, and run `openstack database instance restart`.")

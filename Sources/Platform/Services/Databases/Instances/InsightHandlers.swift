@@ -13,6 +13,7 @@ struct InsightHandlers: Sendable {
     /// By the name in the path: the type of resource, and its metric.
     private static let metrics = [
         "cpu": ("instance", "cpu_util"), "memory": ("instance", "memory.usage"),
+        "memory-resident": ("instance", "memory.resident"),
         "disk-read": ("instance_disk", "disk.device.read.bytes"),
         "disk-write": ("instance_disk", "disk.device.write.bytes"),
         "network-in": ("instance_network_interface", "network.incoming.bytes"),

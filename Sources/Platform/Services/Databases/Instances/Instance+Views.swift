@@ -41,6 +41,7 @@ extension Instance {
         view.tenantID = projectID
         view.created = Moment(milliseconds: createdAt)
         view.updated = Moment(milliseconds: updatedAt)
+        view.launchedAt = launchedAt.map { Moment(milliseconds: $0) }
         view.port = version.engine.port
         view.fault = failure
         if health.reportedAt > 0 { view.serviceStatusUpdated = Moment(milliseconds: health.reportedAt) }

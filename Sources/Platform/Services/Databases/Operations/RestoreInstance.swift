@@ -27,7 +27,10 @@ struct RestoreInstance: InstanceOperation {
             })
         // Without the backup's id it is past the point of no return.
         let prepare = InstanceStep.prepare(replaying: point, from: .backup).then { work, rows in
-            try work.change(event: "restore", in: rows) { $0.backupID = nil }
+            try work.change(event: "restore", in: rows) {
+                $0.backupID = nil
+                $0.launchedAt = work.context.now
+            }
         }
         return [
             InstanceStep("queue", seconds: nil, { try $0.awaitBackups() }), .awaitArchive(point), create,

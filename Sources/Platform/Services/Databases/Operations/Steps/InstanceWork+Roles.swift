@@ -56,7 +56,7 @@ extension InstanceWork {
     func moveEndpoint() throws {
         guard let holder = try context.read(header.members).first(where: { $0.endpoint != nil }) else { return }
         try resources(holder.id).createEndpoint(preferring: nil)
-        try resources(holder.id).applyAccess()
+        try resources(holder.id).applyAccess(preferring: holder.endpoint?.publicAddress)
         for member in try context.read(header.members) where member.access.isPublic && member.id != holder.id {
             try resources(member.id).applyAccess()
         }
