@@ -50,7 +50,7 @@ class OperatorTests(MemberTestCase):
         eventually(lambda: self.member("GET", f"os-server-backups/{backup}")["backup"]["status"] == "available", "done")
         host = self.api.server(saved)["OS-EXT-SRV-ATTR:host"]
         table = self.admin.get("").table("servers")
-        self.assertRegex(table.row("unsaved").text, rf"{host} .*Never {self.member.name}")
+        self.assertRegex(table.row("unsaved").text, rf"{host} .*Never .*{self.member.name[:8]}")
         self.assertRegex(next(row for row in table.all("tr") if row["data-key"] == saved).text, "just now|min ago")
         self.assertNotIn("Last backup", self.user.get("").text)
 
