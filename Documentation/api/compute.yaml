@@ -1276,6 +1276,21 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/os-last-backups":
+    parameters: [{$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "os_compute_api:os-server-backups:last"
+      x-roles: [admin]
+      parameters: [{name: servers, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/LastBackupView"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/os-migrations":
     parameters: [{$ref: "#/components/parameters/microversion"}]
     get:
@@ -1520,7 +1535,7 @@ paths:
     get:
       x-rule: "os_compute_api:os-schedules:show"
       x-roles: [reader]
-      parameters: [{name: project_id, in: query, schema: {type: string}}]
+      parameters: [{name: project_id, in: query, schema: {type: string}}, {name: all_projects, in: query, schema: {type: boolean}}]
       responses:
         "200":
           description: Success
@@ -1812,6 +1827,7 @@ paths:
       parameters:
       - {name: server_id, in: query, schema: {type: array, items: {type: string}}}
       - {name: server_name, in: query, schema: {type: array, items: {type: string}}}
+      - {name: restored_as, in: query, schema: {type: string}}
       - {name: name, in: query, schema: {type: array, items: {type: string}}}
       - {name: status, in: query, schema: {type: array, items: {type: string}}}
       - {name: marker, in: query, schema: {type: string}}
@@ -2146,6 +2162,7 @@ paths:
       parameters:
       - {name: server_id, in: query, schema: {type: array, items: {type: string}}}
       - {name: server_name, in: query, schema: {type: array, items: {type: string}}}
+      - {name: restored_as, in: query, schema: {type: string}}
       - {name: name, in: query, schema: {type: array, items: {type: string}}}
       - {name: status, in: query, schema: {type: array, items: {type: string}}}
       - {name: marker, in: query, schema: {type: string}}
@@ -2527,6 +2544,29 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/os-trash/{id}/restore":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "os_compute_api:servers:create"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreRequest.request"}}, required: [restore]}}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreView"}}, required: [restore], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/os-volumes":
@@ -5269,6 +5309,21 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/os-last-backups":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "os_compute_api:os-server-backups:last"
+      x-roles: [admin]
+      parameters: [{name: servers, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/LastBackupView"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/{project}/os-migrations":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/microversion"}]
     get:
@@ -5513,7 +5568,7 @@ paths:
     get:
       x-rule: "os_compute_api:os-schedules:show"
       x-roles: [reader]
-      parameters: [{name: project_id, in: query, schema: {type: string}}]
+      parameters: [{name: project_id, in: query, schema: {type: string}}, {name: all_projects, in: query, schema: {type: boolean}}]
       responses:
         "200":
           description: Success
@@ -5805,6 +5860,7 @@ paths:
       parameters:
       - {name: server_id, in: query, schema: {type: array, items: {type: string}}}
       - {name: server_name, in: query, schema: {type: array, items: {type: string}}}
+      - {name: restored_as, in: query, schema: {type: string}}
       - {name: name, in: query, schema: {type: array, items: {type: string}}}
       - {name: status, in: query, schema: {type: array, items: {type: string}}}
       - {name: marker, in: query, schema: {type: string}}
@@ -6139,6 +6195,7 @@ paths:
       parameters:
       - {name: server_id, in: query, schema: {type: array, items: {type: string}}}
       - {name: server_name, in: query, schema: {type: array, items: {type: string}}}
+      - {name: restored_as, in: query, schema: {type: string}}
       - {name: name, in: query, schema: {type: array, items: {type: string}}}
       - {name: status, in: query, schema: {type: array, items: {type: string}}}
       - {name: marker, in: query, schema: {type: string}}
@@ -6520,6 +6577,29 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/os-trash/{id}/restore":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "os_compute_api:servers:create"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreRequest.request"}}, required: [restore]}}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreView"}}, required: [restore], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/{project}/os-volumes":
@@ -8436,11 +8516,12 @@ components:
       properties:
         name: {type: string, minLength: 1, maxLength: 64}
         kind: {type: string, enum: [snapshot, backup]}
-        resource: {type: string, enum: [server, volume, database]}
+        resource: {type: string, enum: [server, volume, database, everything]}
         names: {type: array, items: {type: string}, maxItems: 100}
         tag: {type: [string, "null"], maxLength: 255}
         all: {type: boolean, default: false}
         all_projects: {type: boolean, default: false}
+        project_id: {type: [string, "null"]}
         paused: {type: boolean, default: false}
         target: {type: [string, "null"]}
         times: {type: array, items: {type: string}}
@@ -8908,6 +8989,11 @@ components:
         type: {type: string, enum: [ssh, x509], x-required: true, x-since: "2.2"}
       required: [name, public_key, fingerprint]
       additionalProperties: false
+    LastBackupView:
+      type: object
+      properties: {last_backups: {type: object, additionalProperties: {type: string}}}
+      required: [last_backups]
+      additionalProperties: false
     LegacyConsoleRequest.request: {type: object, properties: {type: {type: string}}}
     LegacyDiagnosticsView:
       type: object
@@ -9372,7 +9458,7 @@ components:
         name: {type: string}
         project_id: {type: string}
         kind: {type: string, enum: [snapshot, backup]}
-        resource: {type: string, enum: [server, volume, database]}
+        resource: {type: string, enum: [server, volume, database, everything]}
         names: {type: array, items: {type: string}}
         tag: {type: [string, "null"]}
         target: {type: [string, "null"]}
@@ -9582,10 +9668,12 @@ components:
       type: object
       properties:
         project_id: {type: string}
+        is_same_machine: {type: boolean}
         surviving_volumes: {type: array, items: {$ref: "#/components/schemas/ServerRestoreView.Volume"}}
         missing_security_groups: {type: array, items: {type: string}}
+        notes: {type: array, items: {type: string}}
         message: {type: string}
-      required: [project_id, surviving_volumes, missing_security_groups, message]
+      required: [project_id, is_same_machine, surviving_volumes, missing_security_groups, notes, message]
       additionalProperties: false
     ServerRestoreView.Volume:
       type: object
@@ -9704,7 +9792,7 @@ components:
       additionalProperties: false
     ServerView.Failure:
       type: object
-      properties: {code: {type: integer}, message: {type: string}, created: {type: string, format: iso-8601}}
+      properties: {code: {type: integer}, message: {type: string}, details: {type: [string, "null"]}, created: {type: string, format: iso-8601}}
       required: [code, message, created]
       additionalProperties: false
     ServerView.Flavor:
@@ -9776,6 +9864,16 @@ components:
       type: object
       properties: {nodes: {type: array, items: {$ref: "#/components/schemas/EmptyDocument"}}, pagesize_kb: {type: "null"}}
       required: [nodes, pagesize_kb]
+      additionalProperties: false
+    TrashRestoreRequest.request: {type: object, properties: {name: {type: [string, "null"], minLength: 1, maxLength: 255}}, additionalProperties: false}
+    TrashRestoreView:
+      type: object
+      properties:
+        kind: {type: string, enum: [server, volume, image, database]}
+        resource_id: {type: string}
+        name: {type: [string, "null"]}
+        notes: {type: array, items: {type: string}}
+      required: [kind, resource_id, name, notes]
       additionalProperties: false
     UnshelveRequest.request:
       type: object

@@ -759,11 +759,13 @@ paths:
       x-rule: "instance:action"
       x-roles: [member]
       x-actions:
+        archive: {x-rule: "instance:action", x-roles: [member]}
         eject_replica_source: {x-rule: "instance:action", x-roles: [member]}
         promote_to_replica_source: {x-rule: "instance:action", x-roles: [member]}
         reset_status: {x-rule: "instance:action", x-roles: [member]}
         resize: {x-rule: "instance:action", x-roles: [member]}
         restart: {x-rule: "instance:action", x-roles: [member]}
+        restore: {x-rule: "instance:action", x-roles: [member]}
       requestBody:
         content:
           application/json:
@@ -774,6 +776,8 @@ paths:
               - {type: object, properties: {reset_status: {}}, required: [reset_status]}
               - {type: object, properties: {promote_to_replica_source: {}}, required: [promote_to_replica_source]}
               - {type: object, properties: {eject_replica_source: {}}, required: [eject_replica_source]}
+              - {type: object, properties: {restore: {$ref: "#/components/schemas/RestoreDatabaseInstanceRequest.request"}}, required: [restore]}
+              - {type: object, properties: {archive: {$ref: "#/components/schemas/ArchiveDatabaseInstanceRequest.request"}}, required: [archive]}
       responses:
         "202": {description: Success}
         "400": {$ref: "#/components/responses/Error"}
@@ -800,6 +804,31 @@ paths:
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseBackupView"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "422": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "501": {$ref: "#/components/responses/Error"}
+        "502": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1.0/{project}/instances/{id}/certificate":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    get:
+      x-rule: "instance:show"
+      x-roles: [reader]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {certificate: {$ref: "#/components/schemas/DatabaseCertificateView"}}
+                required: [certificate]
+                additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -927,6 +956,45 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "422": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "501": {$ref: "#/components/responses/Error"}
+        "502": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1.0/{project}/instances/{id}/log/{name}":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/name"}]
+    get:
+      x-rule: "instance:guest_log_show"
+      x-roles: [reader]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {log: {$ref: "#/components/schemas/LogTailView"}}, required: [log], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "422": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "501": {$ref: "#/components/responses/Error"}
+        "502": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1.0/{project}/instances/{id}/metrics/{name}":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/name"}]
+    get:
+      x-rule: "instance:show"
+      x-roles: [reader]
+      parameters: [{name: start, in: query, schema: {maxLength: 40, type: string}}, {name: granularity, in: query, schema: {maxLength: 20, type: string}}]
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
         "413": {$ref: "#/components/responses/Error"}
         "422": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
@@ -1454,6 +1522,31 @@ paths:
         "501": {$ref: "#/components/responses/Error"}
         "502": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v1.0/{project}/trash/{id}/restore":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    post:
+      x-rule: "instance:create"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreRequest.request"}}, required: [restore]}}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreView"}}, required: [restore], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "422": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "501": {$ref: "#/components/responses/Error"}
+        "502": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
 components:
   securitySchemes:
     token: {type: apiKey, in: header, name: X-Auth-Token}
@@ -1467,6 +1560,11 @@ components:
   responses:
     Error: {description: Error, content: {application/json: {schema: {type: object, additionalProperties: {$ref: "#/components/schemas/ErrorView"}}}}}
   schemas:
+    ArchiveDatabaseInstanceRequest.request:
+      type: object
+      properties: {days: {type: integer, minimum: 0, maximum: 35}}
+      required: [days]
+      additionalProperties: false
     ConfigurationView:
       type: object
       properties:
@@ -1516,8 +1614,7 @@ components:
       additionalProperties: false
     CreateDatabaseInstanceRequest.RestorePoint.request:
       type: object
-      properties: {backupRef: {type: string}}
-      required: [backupRef]
+      properties: {backupRef: {type: [string, "null"]}, instance: {type: [string, "null"]}, time: {type: [string, "null"], maxLength: 40}}
       additionalProperties: false
     CreateDatabaseInstanceRequest.Volume.request:
       type: object
@@ -1572,6 +1669,7 @@ components:
         fault: {type: [string, "null"]}
       required: [id, name, description, project_id, instance_id, parent_id, datastore, status, storage_driver, size, volume_size, locationRef, created, updated]
       additionalProperties: false
+    DatabaseCertificateView: {type: object, properties: {pem: {type: string}}, required: [pem], additionalProperties: false}
     DatabaseFlavorView:
       type: object
       properties:
@@ -1609,6 +1707,8 @@ components:
         replicating: {type: [boolean, "null"]}
         replicas: {type: [array, "null"], items: {$ref: "#/components/schemas/DatabaseInstanceView.Peer"}}
         configuration: {anyOf: [{$ref: "#/components/schemas/DatabaseInstanceView.Configuration"}, {type: "null"}]}
+        tls: {anyOf: [{$ref: "#/components/schemas/DatabaseInstanceView.TLS"}, {type: "null"}]}
+        archive: {anyOf: [{$ref: "#/components/schemas/DatabaseInstanceView.Archive"}, {type: "null"}]}
         fault: {anyOf: [{$ref: "#/components/schemas/DatabaseInstanceView.Failure"}, {type: "null"}]}
         server_id: {type: [string, "null"]}
         volume_id: {type: [string, "null"]}
@@ -1618,6 +1718,15 @@ components:
       type: object
       properties: {address: {type: string}, type: {type: string}, network: {type: [string, "null"]}}
       required: [address, type]
+      additionalProperties: false
+    DatabaseInstanceView.Archive:
+      type: object
+      properties:
+        days: {type: integer}
+        restorable_from: {type: [string, "null"], format: iso-8601}
+        restorable_until: {type: [string, "null"], format: iso-8601}
+        problem: {type: [string, "null"]}
+      required: [days]
       additionalProperties: false
     DatabaseInstanceView.Configuration:
       type: object
@@ -1638,6 +1747,11 @@ components:
       type: object
       properties: {id: {type: string}, links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}}
       required: [id, links]
+      additionalProperties: false
+    DatabaseInstanceView.TLS:
+      type: object
+      properties: {port: {type: integer}, connection: {type: [string, "null"]}}
+      required: [port]
       additionalProperties: false
     DatabaseInstanceView.Volume:
       type: object
@@ -1757,6 +1871,7 @@ components:
         discard: {type: boolean, default: false}
       required: [name]
       additionalProperties: false
+    LogTailView: {type: object, properties: {name: {type: string}, text: {type: string}}, required: [name, text], additionalProperties: false}
     LogView:
       type: object
       properties:
@@ -1884,8 +1999,22 @@ components:
         flavorRef: {type: [string, "null"]}
         volume: {anyOf: [{$ref: "#/components/schemas/ResizeDatabaseInstanceRequest.Volume.request"}, {type: "null"}]}
       additionalProperties: false
+    RestoreDatabaseInstanceRequest.request:
+      type: object
+      properties: {backup: {type: [string, "null"]}, time: {type: [string, "null"], maxLength: 40}}
+      additionalProperties: false
     RootRequest.request: {type: object, properties: {password: {type: [string, "null"]}}, additionalProperties: false}
     RootUserView: {type: object, properties: {name: {type: string}, password: {type: string}}, required: [name, password], additionalProperties: false}
+    TrashRestoreRequest.request: {type: object, properties: {name: {type: [string, "null"], minLength: 1, maxLength: 255}}, additionalProperties: false}
+    TrashRestoreView:
+      type: object
+      properties:
+        kind: {type: string, enum: [server, volume, image, database]}
+        resource_id: {type: string}
+        name: {type: [string, "null"]}
+        notes: {type: array, items: {type: string}}
+      required: [kind, resource_id, name, notes]
+      additionalProperties: false
     UpdateConfigurationRequest.request:
       type: object
       properties:

@@ -846,6 +846,23 @@ paths:
         "415": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/usage/projects":
+    get:
+      x-rule: "metric:get_usage"
+      x-roles: [reader, system-reader]
+      parameters:
+      - {name: start, in: query, schema: {anyOf: [{anyOf: [{type: string}, {type: number}]}, {type: "null"}]}}
+      - {name: stop, in: query, schema: {anyOf: [{anyOf: [{type: string}, {type: number}]}, {type: "null"}]}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UsageTotalsView"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
 components:
   securitySchemes:
     token: {type: apiKey, in: header, name: X-Auth-Token}
@@ -1142,6 +1159,22 @@ components:
       properties: {resource_id: {type: string}, original_resource_id: {type: string}}
       required: [resource_id, original_resource_id]
       additionalProperties: false
+    UsageTotalsView:
+      type: object
+      properties: {projects: {type: array, items: {$ref: "#/components/schemas/UsageTotalsView.Totals"}}}
+      required: [projects]
+      additionalProperties: false
+    UsageTotalsView.Totals:
+      type: object
+      properties:
+        project_id: {type: string}
+        project_name: {type: [string, "null"]}
+        database_hours: {type: number}
+        volume_gib_hours: {type: number}
+        backup_gib_hours: {type: number}
+        object_gib_hours: {type: number}
+      required: [project_id, project_name, database_hours, volume_gib_hours, backup_gib_hours, object_gib_hours]
+      additionalProperties: false
     UsageView:
       type: object
       properties:
@@ -1152,6 +1185,12 @@ components:
       additionalProperties: false
     UsageView.Line:
       type: object
-      properties: {project_id: {type: string}, item: {type: string}, variant: {type: string}, amount: {type: number}, unit: {type: string}}
-      required: [project_id, item, variant, amount, unit]
+      properties:
+        project_id: {type: string}
+        project_name: {type: [string, "null"]}
+        item: {type: string}
+        variant: {type: string}
+        amount: {type: number}
+        unit: {type: string}
+      required: [project_id, project_name, item, variant, amount, unit]
       additionalProperties: false

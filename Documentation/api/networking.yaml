@@ -3206,6 +3206,47 @@ paths:
         "412": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.0/saved-ports/restore":
+    post:
+      x-rule: create_port
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {restoration: {$ref: "#/components/schemas/PortRestoration.request"}}, required: [restoration]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {restoration: {$ref: "#/components/schemas/PortRestorationView"}}
+                required: [restoration]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.0/saved-ports/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get:
+      x-rule: get_port
+      x-roles: [admin]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {saved_port: {$ref: "#/components/schemas/SavedPort"}}, required: [saved_port], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.0/security-group-rules":
     get:
       x-rule: get_security_group_rule
@@ -4995,6 +5036,28 @@ components:
         internal_port_id: {type: string, format: uuid}
         internal_ip_address: {type: string, format: ip-address}
       additionalProperties: false
+    PortRestoration.Port.request:
+      type: object
+      properties:
+        id: {type: string, format: uuid}
+        network_id: {type: string}
+        saved: {$ref: "#/components/schemas/SavedPort.request"}
+        security_groups: {type: [array, "null"], items: {type: string}, maxItems: 64}
+        is_secured: {type: [boolean, "null"]}
+        mac_address: {type: [string, "null"], format: mac-address}
+        address: {type: [string, "null"], format: ip-address}
+      required: [id, network_id, saved]
+      additionalProperties: false
+    PortRestoration.request:
+      type: object
+      properties:
+        server_id: {type: string}
+        is_home: {type: boolean, default: false}
+        ports: {type: array, items: {$ref: "#/components/schemas/PortRestoration.Port.request"}, maxItems: 16}
+        accepted_losses: {type: [array, "null"], items: {type: string}}
+      required: [server_id]
+      additionalProperties: false
+    PortRestorationView: {type: object, properties: {losses: {type: array, items: {type: string}}}, required: [losses], additionalProperties: false}
     PortView:
       type: object
       properties:
@@ -5415,6 +5478,128 @@ components:
         admin_state_up: {type: boolean}
         routes: {type: array, items: {$ref: "#/components/schemas/SubnetView.HostRoute.request"}, maxItems: 30}
         external_gateway_info: {anyOf: [{$ref: "#/components/schemas/RouterView.GatewayRequest.request"}, {type: "null"}]}
+      additionalProperties: false
+    SavedPort:
+      type: object
+      properties:
+        id: {type: string}
+        mac_address: {type: string, format: mac-address}
+        addresses: {type: array, items: {type: string, format: ip-address}}
+        name: {type: string}
+        description: {type: string}
+        tags: {type: array, items: {type: string}}
+        is_enabled: {type: boolean}
+        qos_policy_id: {type: [string, "null"]}
+        address_pairs: {type: array, items: {$ref: "#/components/schemas/PortView.AddressPair"}}
+        dhcp_options: {type: array, items: {$ref: "#/components/schemas/PortView.DHCPOption"}}
+        dns_name: {type: string}
+        dns_domain: {type: string}
+        floating_ips: {type: array, items: {$ref: "#/components/schemas/SavedPort.FloatingIP"}}
+        forwardings: {type: array, items: {$ref: "#/components/schemas/SavedPort.Forwarding"}}
+        members: {type: array, items: {$ref: "#/components/schemas/SavedPort.PoolMember"}}
+      required: [id, mac_address, addresses, name, description, tags, is_enabled, qos_policy_id, address_pairs, dhcp_options, dns_name, dns_domain, floating_ips, forwardings, members]
+      additionalProperties: false
+    SavedPort.FloatingIP:
+      type: object
+      properties:
+        id: {type: string}
+        network_id: {type: string}
+        address: {type: string, format: ip-address}
+        fixed_address: {type: string, format: ip-address}
+        description: {type: string}
+        tags: {type: array, items: {type: string}}
+        qos_policy_id: {type: [string, "null"]}
+      required: [id, network_id, address, fixed_address, description, tags, qos_policy_id]
+      additionalProperties: false
+    SavedPort.FloatingIP.request:
+      type: object
+      properties:
+        id: {type: string, format: uuid}
+        network_id: {type: string}
+        address: {type: string, format: ip-address}
+        fixed_address: {type: string, format: ip-address}
+        description: {type: string, maxLength: 255}
+        tags: {type: array, maxItems: 50, items: {type: string, maxLength: 255}}
+        qos_policy_id: {type: [string, "null"]}
+      required: [id, network_id, address, fixed_address]
+      additionalProperties: false
+    SavedPort.Forwarding:
+      type: object
+      properties:
+        id: {type: string}
+        floating_id: {type: string}
+        fixed_address: {type: string, format: ip-address}
+        transport: {type: string, enum: [tcp, udp]}
+        external_ports: {type: string}
+        internal_ports: {type: string}
+        description: {type: string}
+      required: [id, floating_id, fixed_address, transport, external_ports, internal_ports, description]
+      additionalProperties: false
+    SavedPort.Forwarding.request:
+      type: object
+      properties:
+        id: {type: string, format: uuid}
+        floating_id: {type: string}
+        fixed_address: {type: string, format: ip-address}
+        transport: {type: string, enum: [tcp, udp], default: tcp}
+        external_ports: {type: string, maxLength: 255}
+        internal_ports: {type: string, maxLength: 255}
+        description: {type: string, maxLength: 255}
+      required: [id, floating_id, fixed_address]
+      additionalProperties: false
+    SavedPort.PoolMember:
+      type: object
+      properties:
+        id: {type: string}
+        pool_id: {type: string}
+        address: {type: string, format: ip-address}
+        protocol_port: {type: integer}
+        subnet_id: {type: [string, "null"]}
+        name: {type: string}
+        tags: {type: array, items: {type: string}}
+        weight: {type: integer}
+        is_backup: {type: boolean}
+        is_enabled: {type: boolean}
+        monitor_address: {type: [string, "null"], format: ip-address}
+        monitor_port: {type: [integer, "null"]}
+      required: [id, pool_id, address, protocol_port, subnet_id, name, tags, weight, is_backup, is_enabled, monitor_address, monitor_port]
+      additionalProperties: false
+    SavedPort.PoolMember.request:
+      type: object
+      properties:
+        id: {type: string, format: uuid}
+        pool_id: {type: string}
+        address: {type: string, format: ip-address}
+        protocol_port: {type: integer, minimum: 1, maximum: 65535}
+        subnet_id: {type: [string, "null"]}
+        name: {type: string, maxLength: 255}
+        tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
+        weight: {type: integer, minimum: 0, maximum: 256, default: 1}
+        is_backup: {type: boolean, default: false}
+        is_enabled: {type: boolean, default: true}
+        monitor_address: {type: [string, "null"], format: ip-address}
+        monitor_port: {type: [integer, "null"], minimum: 1, maximum: 65535}
+      required: [id, pool_id, address, protocol_port]
+      additionalProperties: false
+    SavedPort.request:
+      type: object
+      properties:
+        id: {type: string, format: uuid}
+        mac_address: {type: string, format: mac-address}
+        addresses: {type: array, items: {type: string, format: ip-address}, maxItems: 64}
+        name: {type: string, maxLength: 255}
+        description: {type: string, maxLength: 255}
+        tags: {type: array, maxItems: 50, items: {type: string, maxLength: 255}}
+        is_enabled: {type: boolean, default: true}
+        qos_policy_id: {type: [string, "null"]}
+        address_pairs: {type: array, items: {$ref: "#/components/schemas/PortView.AddressPair.request"}, maxItems: 10}
+        dhcp_options: {type: array, items: {$ref: "#/components/schemas/PortView.DHCPOption.request"}, maxItems: 30}
+        dns_name: {type: string, maxLength: 255}
+        dns_domain: {type: string, maxLength: 255}
+        floating_ips: {type: array, items: {$ref: "#/components/schemas/SavedPort.FloatingIP.request"}, maxItems: 64}
+        forwardings: {type: array, items: {$ref: "#/components/schemas/SavedPort.Forwarding.request"}, maxItems: 1000}
+        members: {type: array, items: {$ref: "#/components/schemas/SavedPort.PoolMember.request"}, maxItems: 1000}
+      required: [id, mac_address]
       additionalProperties: false
     SecurityGroupRuleView:
       type: object

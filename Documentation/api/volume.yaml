@@ -2113,6 +2113,241 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash":
+    parameters: [{$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "trash:get_all"
+      x-roles: [reader]
+      parameters:
+      - {name: limit, in: query, schema: {minimum: 0, type: integer}}
+      - {name: marker, in: query, schema: {type: string}}
+      - {name: all_tenants, in: query, schema: {type: boolean, default: false}}
+      - {name: project_id, in: query, schema: {type: string}}
+      - {name: kind, in: query, schema: {type: string, enum: [server, volume, image, database]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  count: {type: integer}
+                  items: {type: array, items: {$ref: "#/components/schemas/TrashItemView"}}
+                  items_links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
+                required: [items]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    post:
+      x-rule: "trash:move"
+      x-roles: [admin]
+      requestBody:
+        content: {application/json: {schema: {type: object, properties: {item: {$ref: "#/components/schemas/NewTrashItem.request"}}, required: [item]}}}
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "trash:get"
+      x-roles: [reader]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {item: {$ref: "#/components/schemas/TrashItemView"}}, required: [item], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "trash:delete"
+      x-roles: [member]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}/check":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "trash:move"
+      x-roles: [admin]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {withdrawal: {$ref: "#/components/schemas/TrashWithdrawal"}}
+                required: [withdrawal]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}/finish":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "trash:move"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {withdrawal: {$ref: "#/components/schemas/TrashWithdrawal.request"}}, required: [withdrawal]}}
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}/restore":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "trash:restore"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreRequest.request"}}, required: [restore]}}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreView"}}, required: [restore], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}/return":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "trash:move"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {withdrawal: {$ref: "#/components/schemas/TrashWithdrawal.request"}}, required: [withdrawal]}}
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash/{id}/withdraw":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "trash:move"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {withdrawal: {$ref: "#/components/schemas/TrashWithdrawal.request"}}, required: [withdrawal]}}
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/trash_limits":
+    parameters: [{$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "trash:get_limits"
+      x-roles: [reader]
+      parameters: [{name: project_id, in: query, schema: {type: string}}, {name: defaults, in: query, schema: {type: boolean, default: false}}]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {trash_limits: {$ref: "#/components/schemas/TrashLimitsView"}}
+                required: [trash_limits]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "trash:update_limits"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {trash_limits: {$ref: "#/components/schemas/TrashLimitsRequest.request"}}, required: [trash_limits]}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {trash_limits: {$ref: "#/components/schemas/TrashLimitsView"}}
+                required: [trash_limits]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v3/types":
     parameters: [{$ref: "#/components/parameters/microversion"}]
     get:
@@ -5991,6 +6226,7 @@ components:
       properties: {spare_id: {type: string}, is_exchanged: {type: boolean}}
       required: [spare_id, is_exchanged]
       additionalProperties: false
+    DiskPair: {type: object, properties: {volume_id: {type: string}, source_id: {type: string}}, required: [volume_id, source_id], additionalProperties: false}
     DiskPair.request:
       type: object
       properties: {volume_id: {type: string}, source_id: {type: string}}
@@ -6178,6 +6414,19 @@ components:
         metadata: {type: object, maxProperties: 256, propertyNames: {minLength: 1, maxLength: 255}, additionalProperties: {type: string, maxLength: 255}}
         force: {type: [boolean, "null"]}
       required: [volume_id]
+      additionalProperties: false
+    NewTrashItem.request:
+      type: object
+      properties:
+        id: {type: string}
+        kind: {type: string, enum: [server, volume, image, database]}
+        resource_id: {type: string}
+        name: {type: string}
+        project_id: {type: string}
+        user_id: {type: string}
+        details: {}
+        volume_ids: {type: array, items: {type: string}}
+      required: [id, kind, resource_id, name, project_id, user_id, details]
       additionalProperties: false
     NewVolume.request:
       type: object
@@ -6408,6 +6657,70 @@ components:
         accepted: {type: boolean, x-required: true, x-since: "3.57"}
         auth_key: {type: [string, "null"]}
       required: [id, name, volume_id, links, created_at]
+      additionalProperties: false
+    TrashItemView:
+      type: object
+      properties:
+        id: {type: string}
+        kind: {type: string, enum: [server, volume, image, database]}
+        resource_id: {type: string}
+        name: {type: [string, "null"]}
+        project_id: {type: string}
+        user_id: {type: string}
+        status: {type: string, enum: [restorable, restoring, evicted]}
+        reason: {type: [string, "null"]}
+        bytes: {type: integer}
+        snapshot_bytes: {type: integer}
+        snapshots: {type: integer}
+        deleted_at: {type: string, format: iso-8601}
+        expires_at: {type: string, format: iso-8601}
+        volumes: {type: array, items: {$ref: "#/components/schemas/TrashItemView.Volume"}}
+        details: {}
+      required: [id, kind, resource_id, name, project_id, user_id, status, reason, bytes, snapshot_bytes, snapshots, deleted_at, expires_at, volumes, details]
+      additionalProperties: false
+    TrashItemView.Volume:
+      type: object
+      properties: {volume_id: {type: string}, size: {type: integer}}
+      required: [volume_id, size]
+      additionalProperties: false
+    TrashLimitsRequest.request:
+      type: object
+      properties:
+        project_id: {type: [string, "null"], minLength: 1, maxLength: 255}
+        seconds: {type: [integer, "null"], minimum: 0, maximum: 31536000}
+        gigabytes: {type: [integer, "null"], minimum: -1, maximum: 2147483647}
+      additionalProperties: false
+    TrashLimitsView:
+      type: object
+      properties:
+        seconds: {type: integer}
+        gigabytes: {type: integer}
+        items: {type: integer}
+        used_bytes: {type: integer}
+        used_items: {type: integer}
+        awaits_upgrade: {type: boolean}
+        notice: {type: string}
+      required: [seconds, gigabytes, items, used_bytes, used_items, awaits_upgrade, notice]
+      additionalProperties: false
+    TrashRestoreRequest.request: {type: object, properties: {name: {type: [string, "null"], minLength: 1, maxLength: 255}}, additionalProperties: false}
+    TrashRestoreView:
+      type: object
+      properties:
+        kind: {type: string, enum: [server, volume, image, database]}
+        resource_id: {type: string}
+        name: {type: [string, "null"]}
+        notes: {type: array, items: {type: string}}
+      required: [kind, resource_id, name, notes]
+      additionalProperties: false
+    TrashWithdrawal:
+      type: object
+      properties: {restore_id: {type: string}, resource_id: {type: string}, volumes: {type: array, items: {$ref: "#/components/schemas/DiskPair"}}}
+      required: [restore_id, resource_id, volumes]
+      additionalProperties: false
+    TrashWithdrawal.request:
+      type: object
+      properties: {restore_id: {type: string}, resource_id: {type: string}, volumes: {type: array, items: {$ref: "#/components/schemas/DiskPair.request"}}}
+      required: [restore_id]
       additionalProperties: false
     UpdateRequest.BlockStorage.Backup.request:
       type: object
