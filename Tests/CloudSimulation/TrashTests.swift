@@ -176,6 +176,28 @@ final class TrashTests {
         #expect(try cloud.inconsistencies() == [])
     }
 
+    @Test func aServerReturnsWithTheSnapshotThatExceededItsQuotaAndNamesALostType() throws {
+        let type = try cloud.create("volume", "v3/types", "volume_type", ["name": "gone"])
+        let volume = try cloud.new("volume", ["size": 1, "volume_type": .string(type)])
+        let mapping: JSONValue = [
+            "source_type": "volume", "destination_type": "volume", "uuid": .string(volume), "delete_on_termination": true,
+        ]
+        let server = try tenant.launch(with: ["block_device_mapping_v2": [mapping]])
+        try cloud.finishOperations()
+        try setQuota(["snapshots": 1])
+        try cloud.rollBack(server, ["snapshot_id": .string(try cloud.new(.snapshot, of: server))])
+        try cloud.finishOperations()
+        try cloud.send("compute", "DELETE", "v2.1/servers/\(server)")
+        try cloud.finishOperations()
+        try cloud.send("volume", "DELETE", "v3/types/\(type)")
+        try setQuota(["snapshots": 0])
+        #expect(status { try cloud.restore(fromTrash: item("server")) } == 413)
+        try setQuota(["snapshots": 1])
+        #expect(try cloud.restore(fromTrash: item("server"))["notes"]?.text.contains("type of volume \(volume)") == true)
+        try cloud.finishOperations()
+        #expect(try cloud.restorePoints().count == 2 && cloud.server(server).vmState == .active)
+    }
+
     /// No disk may end up both in use and in an item, whose expiry would delete it.
     @Test func aRestoreOfTheCloudsDatabaseKeepsTheTrashAsItIs() throws {
         let tables = BlockStorageService.tables { [disks = cloud.disks] in [0: disks] }

@@ -71,6 +71,14 @@ enum Usage {
         try require(requested, in: project, change) { $0.replacing(" \(type.id)", with: "_\(type.name)") }
     }
 
+    /// One of these quotas that the project is over already, for what may exceed them once.
+    static func firstExceeded(of resources: [String], in project: String, _ change: Change) throws -> String? {
+        try change.locks.require(Lock.project(project))
+        let quotas = try Quotas(of: project, builtIn: builtInLimits, in: change.rows)
+        let used = try of(project, in: change.rows)
+        return resources.first { quotas[$0] != Quotas.unlimited && used[$0, default: 0] > quotas[$0] }
+    }
+
     static func require(
         _ requested: [String: Int], in project: String, _ change: Change, name: (String) -> String = { $0 }
     ) throws {

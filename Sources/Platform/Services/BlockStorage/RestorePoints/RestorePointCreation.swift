@@ -85,9 +85,7 @@ struct RestorePointCreation {
         guard request.mayExceedQuota else {
             return try Usage.require([count: 1, size: point.size], in: point.projectID, change)
         }
-        let quotas = try Quotas(of: point.projectID, builtIn: Usage.builtInLimits, in: change.rows)
-        let used = try Usage.of(point.projectID, in: change.rows)
-        for name in [count, size] where quotas[name] != Quotas.unlimited && used[name, default: 0] > quotas[name] {
+        if let name = try Usage.firstExceeded(of: [count, size], in: point.projectID, change) {
             throw Fault(413, "Quota exceeded for \(name). A rollback first takes a snapshot; delete another one.")
         }
     }

@@ -105,7 +105,12 @@ struct TrashedDisks: StoredValue {
             }
             let type =
                 try VolumeType.find(volume.typeID, in: change.rows) ?? VolumeType.default(for: volume, in: change.rows)
-            if type.id != volume.typeID { notes.append("Its type has been deleted, so it has the type \(type.name).") }
+            if type.id != volume.typeID {
+                notes.append("The type of volume \(volume.id) has been deleted, so it has the type \(type.name).")
+            }
+            if volume.disk?.isEncrypted == false, change.requiresEncryption(volume.owner) || type.encryption != nil {
+                notes.append("Volume \(volume.id) is not encrypted, although a new one would be.")
+            }
             volume.typeID = type.id
             volume.updatedAt = change.now
             try Usage.require(
@@ -121,7 +126,12 @@ struct TrashedDisks: StoredValue {
             }
         }
         for var point in points {
-            try Usage.require(["snapshots": 1, "gigabytes": point.size], in: point.projectID, change)
+            if point.userID != OperatorBackup.user {
+                // The snapshot before a rollback may have been one more than the quota allows.
+                if let name = try Usage.firstExceeded(of: ["snapshots", "gigabytes"], in: point.projectID, change) {
+                    throw Fault(413, "Quota exceeded for \(name): the server's snapshots do not fit.")
+                }
+            }
             point.serverID = server
             try point.insert(in: change.rows)
             try change.notify("create.end", of: point)

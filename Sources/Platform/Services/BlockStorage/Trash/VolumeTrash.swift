@@ -8,9 +8,10 @@ import ServiceAPI
 /// A volume goes in and comes out in one transaction. For the other two, their services call the routes here from the
 /// steps of their operations.
 struct VolumeTrash: Sendable {
-    /// Rolls a trial back.
-    private struct Checked: Error {
+    /// What a withdrawal would do. Throwing it rolls that back.
+    private struct Trial: Error {
         let ids: [DiskPair]
+        let notes: [String]
     }
 
     let context: Context
@@ -128,23 +129,29 @@ struct VolumeTrash: Sendable {
         let path =
             try (isServer ? ["v2.1", "os-trash"] : ["v1.0", call.projectID, "trash"]) + [item.id.text, "restore"]
         let request = TrashRestoreRequest { if let name { $0.name = name } }
-        return try service.send("POST", path, body: request.requestBody(), as: caller, requestID: call.id).view()
+        let notes = try trial(of: item).notes
+        var view: TrashRestoreView =
+            try service.send("POST", path, body: request.requestBody(), as: caller, requestID: call.id).view()
+        view.notes += notes
+        return view
     }
 
     private func check(_ call: Call) throws -> TrashWithdrawal {
-        let found = try context.read { try TrashItem.find(call.pathID(), in: $0) }
-        if let found { try requireKeys(of: found) }
+        let id: TrashItemID = try call.pathID()
+        guard let item = try context.read({ try TrashItem.find(id, in: $0) }) else { throw TrashItem.missing(id) }
+        return TrashWithdrawal(restoreID: "", volumes: try trial(of: item).ids)
+    }
+
+    private func trial(of found: TrashItem) throws -> Trial {
+        try requireKeys(of: found)
         do {
-            return try write(call.pathID()) { item, contents, change -> TrashWithdrawal in
+            return try write(found.id) { item, contents, change -> Trial in
                 try item.requireRestorable()
                 let ids = try contents.freeIDs(change)
                 for id in ids where id.volumeID != id.sourceID { change.locks.assume(Volume.lock(id.volumeID)) }
-                _ = try contents.release(as: ids, server: ServerID(item.resourceID), change)
-                throw Checked(ids: ids)
+                throw Trial(ids: ids, notes: try contents.release(as: ids, server: ServerID(item.resourceID), change))
             }
-        } catch let checked as Checked {
-            return TrashWithdrawal(restoreID: "", volumes: checked.ids)
-        }
+        } catch let trial as Trial { return trial }
     }
 
     private func withdraw(_ call: Call, _ request: TrashWithdrawal) throws -> NoContent {
