@@ -21,7 +21,7 @@ struct FormatScan {
             #""(version|format)"(?:: |, )(?:\.integer\()?(\d+)"#,
         ].map { try NSRegularExpression(pattern: $0) }
         tables = try NSRegularExpression(
-            pattern: #"(?:CREATE|ALTER) TABLE (?:IF NOT EXISTS )?+(\S+(?: ADD COLUMN \w+)?)"#)
+            pattern: #"(?:CREATE|ALTER) TABLE (?:IF NOT EXISTS )?+(?!IF |")(\S+(?: ADD COLUMN \w+)?)"#)
         migrations = try NSRegularExpression(pattern: #"(?s)static (?:let|var) \w*[mM]igrations(?:: \S+)? [={]\s*(.*)"#)
         stringsAndComments = try NSRegularExpression(pattern: #"(?s)""".*?"""|"(?:\\.|[^"\\\n])*"|//[^\n]*"#)
     }

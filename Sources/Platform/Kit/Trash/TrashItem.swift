@@ -94,7 +94,7 @@ package struct TrashItem: Record {
     {
         let columns = """
             id, kind, project_id, resource_id, name, user_id, created_at, bytes, snapshots, snapshot_bytes, restore_id,
-            eviction, updated_at
+            eviction, updated_at, NULL AS contents
             """
         return try rows.rows("SELECT \(columns) FROM trash WHERE \(condition)", values).map { try TrashItem($0) }
     }
