@@ -8,6 +8,7 @@ import Testing
 import VirtualDisk
 
 @testable import BlockStorage
+@testable import Compute
 
 /// What the trash keeps, gives back and removes. The restore of servers and databases has tests of its own.
 final class TrashTests {
@@ -180,7 +181,8 @@ final class TrashTests {
         let type = try cloud.create("volume", "v3/types", "volume_type", ["name": "gone"])
         let volume = try cloud.new("volume", ["size": 1, "volume_type": .string(type)])
         let mapping: JSONValue = [
-            "source_type": "volume", "destination_type": "volume", "uuid": .string(volume), "delete_on_termination": true,
+            "source_type": "volume", "destination_type": "volume", "uuid": .string(volume),
+            "delete_on_termination": true,
         ]
         let server = try tenant.launch(with: ["block_device_mapping_v2": [mapping]])
         try cloud.finishOperations()
@@ -193,7 +195,8 @@ final class TrashTests {
         try setQuota(["snapshots": 0])
         #expect(status { try cloud.restore(fromTrash: item("server")) } == 413)
         try setQuota(["snapshots": 1])
-        #expect(try cloud.restore(fromTrash: item("server"))["notes"]?.text.contains("type of volume \(volume)") == true)
+        #expect(
+            try cloud.restore(fromTrash: item("server"))["notes"]?.text.contains("type of volume \(volume)") == true)
         try cloud.finishOperations()
         #expect(try cloud.restorePoints().count == 2 && cloud.server(server).vmState == .active)
     }
