@@ -89,36 +89,29 @@ struct RestoreTests {
         try machine.expectNoLeaks()
     }
 
-    @Test(arguments: ["create ports", "take out of trash", "boot", "adopt disks", "forget trash item"])
-    func aDeletionDuringARestoreLosesNothing(after step: String) throws {
+    @Test func aDeletionOrAnotherRequestDuringARestoreLosesNothing() throws {
         let tenant = try Tenant(seed: 1)
         let cloud = tenant.cloud
         defer { cloud.close() }
         let machine = try Machine(.trash, tenant)
         try machine.delete()
-        var hasPassed = false
-        cloud.inject = { point, _ in
-            guard point.kind == CreateServer.kind else { return }
-            if hasPassed, !point.hasActed { throw SQLFailure(kind: .unreachable, message: "injected") }
-            if point.step == step, point.hasActed { hasPassed = true }
+        for step in ["create ports", "take out of trash", "boot", "adopt disks", "forget trash item"] {
+            var hasPassed = false
+            cloud.inject = { point, _ in
+                guard point.kind == CreateServer.kind else { return }
+                if hasPassed, !point.hasActed { throw SQLFailure(kind: .unreachable, message: "injected") }
+                if point.step == step, point.hasActed { hasPassed = true }
+            }
+            try machine.restore()
+            if step == "create ports" { #expect(throws: Fault.self) { try machine.restore() } }
+            cloud.time.run(upTo: .seconds(2))
+            #expect(try hasPassed && cloud.server(machine.id).vmState == .building)
+            cloud.inject = { _, _ in }
+            try machine.delete()
+            #expect(try cloud.trash().count == 1, "\(step)")
         }
-        try machine.restore()
-        cloud.time.run(upTo: .seconds(5))
-        #expect(try hasPassed && cloud.server(machine.id).vmState == .building)
-        cloud.inject = { _, _ in }
-        try machine.delete()
-        #expect(try cloud.trash().count == 1)
-        try machine.restore()
-        try machine.expectWhole("\(step)")
-        try machine.expectNoLeaks()
-    }
 
-    @Test func anAddressThatIsTakenAfterTheRequestFailsTheRestore() throws {
-        let tenant = try Tenant(seed: 1)
-        let cloud = tenant.cloud
-        defer { cloud.close() }
-        let machine = try Machine(.trash, tenant)
-        try machine.delete()
+        // An address that is taken after the request fails the restore, whose response has promised it.
         try machine.restore()
         let other = try cloud.create("networking", "v2.0/ports", "port", ["network_id": .string(tenant.network)])
         try cloud.finishOperations()
@@ -126,6 +119,7 @@ struct RestoreTests {
         try cloud.send("networking", "DELETE", "v2.0/ports/\(other)")
         try machine.restore()
         try machine.expectWhole("")
+        try machine.expectNoLeaks()
     }
 
     @Test func aStoppedServerComesBackStoppedAndIsNotBilledMeanwhile() throws {

@@ -71,11 +71,13 @@ class SurvivingVolumeTests(RestoreTestCase):
         (restored,) = self.user("GET", "servers/detail")["servers"]
         self.assertEqual(attached(restored), [self.volume])
 
+        self.user.remove(restored["id"])
+        holder = self.user.boot(self.image, block_device_mapping_v2=[mapping("volume", self.volume)])
         path = f"os-server-backups/{self.backup}/servers"
         self.refused(409, "POST", path, {"server": {}}, says="is in-use")
         self.refused(400, "POST", path, {"server": {}, "copy_volumes": ["vdx"]}, says="There is no disk vdx")
         self.assertIn("--copy-volume", self.command(*self.by_command, check=False).stderr)
-        self.user.remove(restored["id"])
+        self.user.remove(holder)
         copy = self.document(*self.by_command, "--copy-volume", "vdb")["id"]
         self.assertEqual(len(set(attached(self.user.server(copy))) - {self.volume}), 1)
         self.assertEqual(self.user.volume(self.volume)["status"], "available")

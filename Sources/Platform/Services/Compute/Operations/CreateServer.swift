@@ -33,7 +33,7 @@ struct CreateServer: ServerOperation {
     }
 
     func cleanUp(_ server: Server, _ common: ServerSteps) throws -> ServerStep.Commit? {
-        try restoration?.trash?.cleanUp(server, common)
+        try restoration?.cleanUp(server, common)
     }
 
     func fail(_ problem: String, _ server: inout Server, _ change: Change) {

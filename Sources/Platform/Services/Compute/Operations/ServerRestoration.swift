@@ -23,6 +23,16 @@ struct ServerRestoration: StoredValue {
         if reusesID { try common.order(.remove, on: server.host) }
         if let ports { try common.context.networks(as: common.header.caller, common.header.requestID).restore(ports) }
     }
+
+    func cleanUp(_ server: Server, _ common: ServerSteps) throws -> ServerStep.Commit? {
+        let forgetTrashed = try trash?.cleanUp(server, common)
+        guard server.host == nil else { return forgetTrashed }
+        // Without a host it has made nothing, or has released it all. An empty row leaves the id to the next restore.
+        return { server, _ in
+            server.disks = []
+            server.interfaces = []
+        }
+    }
 }
 
 extension ServerRestoration.TrashedDisks {

@@ -52,6 +52,9 @@ struct ServerOrigin {
         let old = try Self.settledRow(of: source.serverID, context)
         let original = old?.holdsItsID == true ? old : nil
         let isOwner = try (old?.projectID ?? source.projectID) == call.projectID
+        if let original, isOwner, original.launchedAt == nil, original.lastJobID == nil {
+            throw Fault.conflict("An earlier restore has failed, and left instance \(original.id). Delete it first.")
+        }
         let isSameMachine = isOwner && original == nil
         self.isSameMachine = isSameMachine
         // The row of a deleted server is not kept forever.
@@ -228,7 +231,9 @@ extension ServerOrigin {
             let survivors = try SurvivingVolumes(
                 of: point, source.past, copying: body.copyVolumes ?? [], beside: original, context, call)
             let ids = source.past.disks.map(\.volumeID.text) + (original == nil ? [point.serverID.text] : [])
-            let newer = try context.volumes(as: call.user, call.id).trashItems().filter {
+            // No fault of the trash may keep a backup from being restored.
+            let items = (try? context.volumes(as: call.user, call.id).trashItems()) ?? []
+            let newer = items.filter {
                 $0.status == .restorable && ids.contains($0.resourceID)
                     && $0.deletedAt.microseconds + Moment.second > point.createdAt
             }

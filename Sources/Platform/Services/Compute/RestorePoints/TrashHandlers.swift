@@ -22,7 +22,12 @@ struct TrashHandlers: Sendable {
             kind: "trash", serverID: ServerID(item.resourceID), serverName: item.name ?? item.resourceID,
             projectID: item.projectID,
             past: try ServerDescription(stored: item.details))
-        let origin = try ServerOrigin(source, body, context, call) { _ in try disks(of: item, source.past, call) }
+        let origin = try ServerOrigin(source, body, context, call) { original in
+            guard original?.vmState != .building else {
+                throw Fault.conflict("Instance \(source.serverID) is being restored.").with(ServerFault.busy)
+            }
+            return try disks(of: item, source.past, call)
+        }
         let created = try origin.creation().create()
         var view = TrashRestoreView()
         view.kind = .server
@@ -50,7 +55,11 @@ struct TrashHandlers: Sendable {
                 let volume = try client.find(VolumeView.self, disk.volumeID)
                 guard let volume, volume.projectID == item.projectID, volume.status == .available else {
                     let state = volume.map { $0.projectID == item.projectID ? $0.status.rawValue : "transferred" }
-                    let problem = "The volume \(disk.volumeID), which was \(disk.device), is \(state ?? "deleted")"
+                    let isTrashed = try client.trashItems().contains {
+                        $0.resourceID == disk.volumeID.text && $0.status == .restorable
+                    }
+                    let fate = state ?? (isTrashed ? "in the trash" : "deleted")
+                    let problem = "The volume \(disk.volumeID), which was \(disk.device), is \(fate)"
                     guard disk.role != .root else { throw Fault.conflict("\(problem). Make it available first.") }
                     result.notes.append("\(problem), so it is not attached.")
                     continue
