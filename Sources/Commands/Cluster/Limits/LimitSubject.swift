@@ -131,13 +131,14 @@ struct LimitSubject {
         return place
     }
 
-    /// The store's own account, one that has users in the store, or else a project's.
+    /// The store's own account, one that has users in the store, that of a linked site's project, or else a project's.
     private func account(_ given: String) throws -> [UInt8] {
         if given.utf8.elementsEqual(LeftSegments.account) { return LeftSegments.account }
         let prefix = StorageAccount.resellerPrefix
         let name = given.utf8.starts(with: prefix) ? String(given.dropFirst(prefix.count)) : given
-        let hasUsers = try users().accountsWithPrincipals.contains(Array(name.utf8))
-        return StorageAccount.name(of: try (hasUsers ? name : id(of: name, .account)).utf8)
+        let (file, account) = (try users(), Array(name.utf8))
+        let isKnown = file.hasPrincipals(account) || SiteIdentities(file).isEnabled(project: account) != nil
+        return StorageAccount.name(of: try (isKnown ? name : id(of: name, .account)).utf8)
     }
 
     private func users() throws -> UserFile {
