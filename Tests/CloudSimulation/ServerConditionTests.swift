@@ -41,16 +41,17 @@ final class ServerConditionTests {
     @Test(arguments: [(GuestCondition.outOfSpace, 3), (.panicked, 6), (.crashed, 6), (.hypervisorUnavailable, 0)])
     func whatTheHostFindsIsShownOnceAndEnds(found: GuestCondition, power: Int) throws {
         other.host.load.conditions = [id: found]
-        pass(8)
+        pass(10)
         let server = try shown()
         #expect(server.field("status") == "ACTIVE" && server["OS-EXT-STS:power_state"] == .integer(power))
         #expect(server["fault"]?.field("message") == found.message)
         #expect(try findings().map { $0.message.contains(id) } == [true])
+        #expect(try findings().map(\.isProblem) == [found != .panicked])
         pass(20)
         #expect(events == ["ERROR \(found.rawValue)"])
 
         other.host.load.conditions = nil
-        pass(8)
+        pass(10)
         #expect(try shown()["fault"] == nil && shown()["OS-EXT-STS:power_state"] == .integer(1))
         #expect(try findings().isEmpty)
         #expect(events == ["ERROR \(found.rawValue)", "INFO "])
@@ -78,10 +79,10 @@ final class ServerConditionTests {
 
     @Test func aStoppedServerHasNoCondition() throws {
         other.host.load.conditions = [id: .panicked]
-        pass(8)
+        pass(10)
         try cloud.act(on: id, "os-stop")
         try cloud.finishOperations()
-        pass(8)
+        pass(10)
         #expect(try condition() == nil)
     }
 

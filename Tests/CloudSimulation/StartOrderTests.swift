@@ -27,7 +27,9 @@ struct StartOrderTests {
         try cloud.node.suffer(.powerOff)
         try cloud.node.recover()
         func running() -> [Bool] { [first, usual, last].map { cloud.node.host.domains[$0]?.state == .running } }
+        cloud.node.host.load.conditions = [usual: .crashed]
         cloud.time.run(upTo: .seconds(19))
+        #expect(try cloud.server(usual).condition == .queued)
         #expect(running() == [true, false, false])
         cloud.time.run(upTo: .seconds(8))
         #expect(running() == [true, true, true])

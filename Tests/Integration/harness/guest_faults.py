@@ -43,11 +43,9 @@ class FaultyGuest:
         return self.api.server(self.id).get("fault", {}).get("details")
 
     def findings(self):
-        """The problems of `doctor` that name the server."""
+        """Those of `doctor` that name the server."""
         report = json.loads(ringfort("doctor", "--json", "--data", self.cloud.data, check=False).stdout)
-        return [
-            one["check"] for one in report["findings"] if one["severity"] == "problem" and self.id in one["message"]
-        ]
+        return [one["check"] for one in report["findings"] if self.id in one["message"]]
 
     def wait_until_well(self):
         eventually(lambda: self.condition() is None, "the condition ends", BOOT_SECONDS)

@@ -26,12 +26,12 @@ class ConditionTests(unittest.TestCase):
 
         fault = eventually(lambda: api.server(second).get("fault"), "the server has a condition")
         shown = api.server(second)
-        self.assertEqual((shown["status"], shown["OS-EXT-STS:power_state"], fault["details"]), ("ACTIVE", 6, "crashed"))
+        self.assertEqual((shown["status"], shown["OS-EXT-STS:power_state"], fault["details"]), ("ACTIVE", 4, "queued"))
         self.assertNotIn("fault", api.server(first))
         visitor = cloud.visitor()
         self.assertIn(fault["message"], visitor.get("servers", id=second).main.text)
-        self.assertIn("Crashed", visitor.get("servers").main.row("second").text)
-        self.assertIn(fault["message"], visitor.get("").main.text)
+        self.assertIn("Queued", visitor.get("servers").main.row("second").text)
+        self.assertIn("1 of 2", visitor.get("").main.text)
         self.assertIn(f"second ({second})", fresh_report(cloud))
 
         api.do(second, "reboot", type="HARD")

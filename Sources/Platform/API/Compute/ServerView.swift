@@ -35,6 +35,7 @@ package struct ServerView: Document {
             switch condition {
             case .outOfSpace: .paused
             case .panicked, .crashed: .crashed
+            case .queued: .shutDown
             case .hypervisorUnavailable, .hostUnreachable: .unknown
             }
     }

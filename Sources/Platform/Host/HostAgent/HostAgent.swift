@@ -15,6 +15,8 @@ package final class HostAgent: Sendable {
 
     /// Commands that can run at once. Most of the time they wait for a guest.
     private static let threads = 24
+    /// For so long after its turn has come, the driver may still report that a guest is down.
+    private static let startTime = Duration.seconds(20).microseconds
 
     let name: String
     let driver: any HypervisorDriver
@@ -28,6 +30,8 @@ package final class HostAgent: Sendable {
     private let commands = Mutex<[String: Running]>([:])
     /// Whether the driver has reported a change that the reconciler has not looked at.
     let hasNews = Mutex(true)
+    /// When each guest last had to wait for others to start.
+    let queuedAt = Mutex<[String: Int64]>([:])
 
     /// `isDiscarded` says whether the operator has asked for the removal of a guest that has no server.
     package init(
@@ -50,12 +54,23 @@ package final class HostAgent: Sendable {
         return [
             Chore("compute-heartbeat", everySeconds: 5) { [self] _ in
                 try isolation.noting {
-                    if try !control.heartbeat(driver.load) { try control.register(driver.resources()) }
+                    if try !control.heartbeat(load()) { try control.register(driver.resources()) }
                 }
             },
             Chore("compute-isolation", everySeconds: 1) { [self] _ in try isolation.isolateIfCutOff() },
             Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },
         ]
+    }
+
+    /// The driver cannot tell a guest that waits for its turn from one that has crashed.
+    private func load() -> HostLoad {
+        var load = driver.load
+        let now = world.now
+        queuedAt.withLock { times in
+            times = times.filter { abs(now - $0.value) < Self.startTime }
+            for id in times.keys where load.conditions?[id] == .crashed { load.conditions?[id] = .queued }
+        }
+        return load
     }
 
     /// Guests that have no server.

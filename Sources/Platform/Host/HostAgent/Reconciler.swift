@@ -34,6 +34,7 @@ final class Reconciler: Sendable {
         var guests = try agent.driver.guests()
         let down = servers.filter { Self.needsStart($0, guests[$0.id]) }
         let waiting = state.withLock { $0.queue.waiting(among: down, at: now, isBusy: agent.isBusy) }
+        agent.queuedAt.withLock { times in for id in waiting { times[id] = now } }
         if !waiting.isEmpty { agent.hasNews.withLock { $0 = true } }
         let differing = servers.filter {
             Self.differs(guests.removeValue(forKey: $0.id), from: $0) && !waiting.contains($0.id)

@@ -3,6 +3,8 @@ package enum GuestCondition: String, Sendable, Codable, CaseIterable {
     case outOfSpace = "out_of_space"
     case panicked
     case crashed
+    /// It is down after a reboot of its host, and others are before it in the start order.
+    case queued
     case hypervisorUnavailable = "hypervisor_unavailable"
     /// The only one that the compute service finds, and not the host.
     case hostUnreachable = "host_unreachable"
@@ -14,6 +16,7 @@ package enum GuestCondition: String, Sendable, Codable, CaseIterable {
         case .panicked:
             "The guest's kernel has panicked. See its console log, and reboot it hard unless it reboots itself."
         case .crashed: "The guest's process has ended, or its host has restarted. The host starts it again."
+        case .queued: "Its host has restarted. The guest starts after those that are before it in the start order."
         case .hypervisorUnavailable: "The hypervisor does not respond, so the state of the guest is unknown."
         case .hostUnreachable: "The host does not respond, so the state of the guest is unknown."
         }

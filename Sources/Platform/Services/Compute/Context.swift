@@ -24,7 +24,7 @@ final class Context: Sendable {
         self.logger = logger
         passwords = configuration.clusterKey.box("server passwords")
         database = try Database(path: configuration.database, migrations: Schema.migrations)
-        conditions = ServerConditions(database: database)
+        conditions = ServerConditions(database: database, world: configuration.world)
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
         operations = Operations(
             database: database, leases: leases, world: configuration.world, work: configuration.work, logger: logger)

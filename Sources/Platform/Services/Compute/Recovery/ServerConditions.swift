@@ -12,12 +12,19 @@ final class ServerConditions: Sendable {
         let condition: GuestCondition
     }
 
+    /// On SQLite, the revision does not show another process's writes.
+    private static let maxCacheAge = 2 * Moment.second
+
     private let database: Database
+    private let world: World
     /// By host, and then by server.
     private let reports = Mutex<[String: [String: GuestCondition]]>([:])
-    private let cache = Mutex<(revision: UInt64, servers: [Affected])?>(nil)
+    private let cache = Mutex<(revision: UInt64, readAt: Int64, servers: [Affected])?>(nil)
 
-    init(database: Database) { self.database = database }
+    init(database: Database, world: World) {
+        self.database = database
+        self.world = world
+    }
 
     /// Only notes it, so that a heartbeat never waits for the lock of a server.
     func receive(_ load: HostLoad, from host: String) { reports.withLock { $0[host] = load.conditions ?? [:] } }
@@ -26,8 +33,8 @@ final class ServerConditions: Sendable {
 
     /// Reads the table only if something has changed.
     func affected() throws -> [Affected] {
-        let revision = database.revision
-        if let known = cache.withLock({ $0 }), known.revision == revision { return known.servers }
+        let (revision, now) = (database.revision, world.now)
+        if let known = cache.withLock({ $0 }), known.revision == revision, database.isOnServer || abs(now - known.readAt) < Self.maxCacheAge { return known.servers }
         let select = """
             SELECT id, name, project_id, host, fault FROM server
             WHERE deleted_at IS NULL AND fault IS NOT NULL AND vm_state <> 'error' ORDER BY number
@@ -38,7 +45,7 @@ final class ServerConditions: Sendable {
                 id: try row.value("id"), name: try row.value("name"), projectID: try row.value("project_id"),
                 host: row.text("host") ?? "", condition: condition)
         }
-        cache.withLock { $0 = (revision, servers) }
+        cache.withLock { $0 = (revision, now, servers) }
         return servers
     }
 
@@ -60,8 +67,9 @@ final class ServerConditions: Sendable {
                 server.id.text, project: DatabaseProject.owner(of: server.projectID) ?? server.projectID,
                 message: "Server \(server.name) (\(server.id)): \(condition.message)")
         }
-        return Finding.problem(check, "These servers \(state): \(Finding.list(servers.map(title))).", fix: fix)
-            .about(subjects: subjects)
+        // Any member can cause these two, and `status --check` guards upgrades.
+        let finding = [.panicked, .queued].contains(condition) ? Finding.note : Finding.problem
+        return finding(check, "These servers \(state): \(Finding.list(servers.map(title))).", fix).about(subjects: subjects)
     }
 
     private static func words(for condition: GuestCondition) -> (check: String, state: String, fix: String) {
@@ -78,8 +86,13 @@ final class ServerConditions: Sendable {
             )
         case .crashed:
             (
-                "server-crashed", "have lost their process, or wait for their start after a reboot of their host",
+                "server-crashed", "have lost their process, or are down after a reboot of their host",
                 "The host starts them again. If it does not, its log has the reason."
+            )
+        case .queued:
+            (
+                "server-queued", "wait for their turn after a reboot of their host",
+                "They start by themselves. `openstack server reboot --hard SERVER` starts one now."
             )
         case .hypervisorUnavailable:
             (
