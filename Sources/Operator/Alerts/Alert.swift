@@ -34,7 +34,7 @@ struct Alert: StoredValue, Equatable {
     /// Other notes are about the operator's own choices, or about work in progress.
     fileprivate static let notePrefixes = [
         "schedule-", "backup-", "quarantined", "keys-pending-deletion", "vault-key-", "worker-failing",
-        "worker-stalled", "web-identity-", "access-log-", "trash-",
+        "worker-stalled", "web-identity-", "access-log-", "trash-", "server-panicked",
     ]
 
     /// None for a finding that nobody has to act on.

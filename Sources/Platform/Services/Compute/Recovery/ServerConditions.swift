@@ -34,7 +34,11 @@ final class ServerConditions: Sendable {
     /// Reads the table only if something has changed.
     func affected() throws -> [Affected] {
         let (revision, now) = (database.revision, world.now)
-        if let known = cache.withLock({ $0 }), known.revision == revision, database.isOnServer || abs(now - known.readAt) < Self.maxCacheAge { return known.servers }
+        if let known = cache.withLock({ $0 }), known.revision == revision,
+            database.isOnServer || abs(now - known.readAt) < Self.maxCacheAge
+        {
+            return known.servers
+        }
         let select = """
             SELECT id, name, project_id, host, fault FROM server
             WHERE deleted_at IS NULL AND fault IS NOT NULL AND vm_state <> 'error' ORDER BY number
@@ -69,7 +73,8 @@ final class ServerConditions: Sendable {
         }
         // Any member can cause these two, and `status --check` guards upgrades.
         let finding = [.panicked, .queued].contains(condition) ? Finding.note : Finding.problem
-        return finding(check, "These servers \(state): \(Finding.list(servers.map(title))).", fix).about(subjects: subjects)
+        return finding(check, "These servers \(state): \(Finding.list(servers.map(title))).", fix).about(
+            subjects: subjects)
     }
 
     private static func words(for condition: GuestCondition) -> (check: String, state: String, fix: String) {
