@@ -241,6 +241,8 @@ class ProjectTests(unittest.TestCase):
         self.cinder(user, "backup", volume_id=volume)
         user("POST", "/volume/v3/volume-transfers", {"transfer": {"volume_id": offered}})
         image = user.public_image(visibility="private")
+        user("DELETE", f"/image/v2/images/{user.public_image(visibility='private')}")
+        user("DELETE", f"/volume/v3/volumes/{user.new_volume(volume_type=encrypted)}")
         hints, disks = {"group": group["server_group"]["id"]}, [mapping("volume", volume)]
         server = user.boot(image, flavorRef=self.flavor, networks=nics, hints=hints, block_device_mapping_v2=disks)
         for words in ("snapshot", "create", server), ("backup", "create", server), ("rewind", server, "--window", "1h"):
