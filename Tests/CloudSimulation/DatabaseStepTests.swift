@@ -135,6 +135,8 @@ struct DatabaseStepTests {
         let owner = try DatabaseOwner(seed: 1)
         defer { owner.databases.close() }
         let id = try owner.newInstance()
+        // Otherwise the volume goes into the trash.
+        owner.cloud.isUpgradeFinished = false
         var attempts = 0
         owner.cloud.inject = { [cloud = owner.cloud] point, _ in
             guard !point.isUndoing, point.step == "deleteVolume", try cloud.servers().isEmpty else { return }

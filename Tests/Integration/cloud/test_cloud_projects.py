@@ -22,7 +22,7 @@ from harness import isolation, remotes
 from harness import ringfort as processes
 from harness.barriers import fresh_report, run_workers
 from harness.compute_api import ComputeAPI
-from harness.database_api import TABLES, Agents, DatabaseAPI
+from harness.database_api import SECURE, Agents, DatabaseAPI
 from harness.mode import full_only
 from harness.network_hosts import EXTERNAL_NETWORK
 from harness.ringfort import BINARY, call, ringfort
@@ -68,7 +68,7 @@ class ProjectTests(unittest.TestCase):
         cls.admin = ComputeAPI(cls.store, cls.store.cloud_port)
         cls.image = cls.admin.public_image()
         cls.flavor = cls.admin.flavor(ram=128)
-        DatabaseAPI(cls.admin).register(TABLES, default=True)
+        DatabaseAPI(cls.admin).register({**SECURE, "name": "tables"}, default=True)
         eventually(lambda: cls.admin("GET", "os-hypervisors")["hypervisors"], "the host has registered")
         cls.public = cls.admin("GET", "/networking/v2.0/networks?name=public")["networks"][0]["id"]
 
@@ -249,6 +249,7 @@ class ProjectTests(unittest.TestCase):
             ringfort("server", *words, "--data", self.store.data)
         user("POST", f"servers/{server}/action", {"lock": None})
         databases.settle(database)
+        databases.wait(database, lambda shown: "restorable_from" in shown["archive"])
         backup = databases("POST", "backups", {"backup": {"name": "first", "instance": database}})["backup"]["id"]
         eventually(lambda: databases("GET", f"backups/{backup}")["backup"]["status"] == "COMPLETED", "the backup", 120)
         self.schedule(user)

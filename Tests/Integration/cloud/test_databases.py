@@ -166,44 +166,6 @@ class DatabaseTests(DatabaseTestCase):
         self.client("database instance force delete shop")
         self.assert_nothing_left_soon()
 
-    def test_a_certificate_an_archive_and_a_restore_in_place(self):
-        self.admin.register(SECURE)
-        instance = self.user.create(datastore="secure", name="shop")
-        agent, shown = self.agent(instance), self.user.show(instance)
-        address, name = shown["ip"][0], self.user.cloud.name
-        self.assertEqual(shown["tls"], {"port": 4002, "connection": f"secure://USER@{address}:4002"})
-        self.assertEqual(agent.given["address"], address)
-        own = {**self.store.variables(), "OS_USERNAME": name, "OS_PROJECT_NAME": name, "OS_PASSWORD": "secret"}
-
-        def command(*words):
-            words = [ringfort.BINARY, "database", *words]
-            return subprocess.run(words, env={**os.environ, **own}, capture_output=True, text=True)
-
-        authority = self.store.scratch / "ca.pem"
-        authority.write_text(command("certificate", "shop").stdout)
-        verify = ["openssl", "verify", "-CAfile", authority, "-purpose", "sslserver", "-verify_ip", address]
-        subprocess.run(verify, input=agent.given["certificate"].encode(), check=True, capture_output=True)
-
-        self.user.wait(instance, lambda one: "restorable_from" in one["archive"])
-        files = {"01": base64.b64encode(b"a $ecret row" * 15_800).decode(), "02": "AAAA"}
-        agent.outbox.update(files)
-        self.assertIn("can be restored to a time from", command("restore", "shop", "--to", "1d ago").stderr)
-        done = command("restore", "shop", "--to", "latest", "--json")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual((json.loads(done.stdout)["ip"], self.agent(instance).inbox), ([address], files))
-        self.assert_password_is_not_kept()
-        for path in (self.store.log, *self.store.data.glob("cloud/*.db*")):
-            self.assertNotIn(agent.given["key"].splitlines()[1].encode(), path.read_bytes(), path)
-
-        self.agent(instance).logs["error"] = "<b>checkpoint"
-        visitor = Visitor(self.store.cloud_port)
-        visitor.submit(visitor.get("/dashboard/"), user=name, password="secret")
-        for tab, text in (("summary", f"secure://USER@{address}"), ("metrics", "CPU"), ("log", "<b>checkpoint")):
-            self.assertIn(text, visitor.get("/dashboard/database-instances", id=instance, tab=tab).text)
-        self.assertIsInstance(self.user("GET", f"instances/{instance}/metrics/disk-read?granularity=60"), list)
-        self.assertEqual(command("archive", "shop", "--days", "0").returncode, 0)
-        self.user.wait(instance, lambda _: not self.agent(instance).given["archives"])
-
     def test_bad_requests_are_refused_at_once(self):
         stranger = self.admin.cloud.new_user()
         cases = [
@@ -636,6 +598,47 @@ class DatabaseTests(DatabaseTestCase):
         self.agents.overrides = {"prepare": fail}
         self.assertIn("Out of luck.", self.user.settle(self.user.launch(), "ERROR")["fault"]["message"])
         self.assert_nothing_left()
+
+
+@full_only
+class ArchiveTests(DatabaseTestCase):
+    def test_a_certificate_an_archive_and_a_restore_in_place(self):
+        self.admin.register(SECURE)
+        instance = self.user.create(datastore="secure", name="shop")
+        agent, shown = self.agent(instance), self.user.show(instance)
+        address, name = shown["ip"][0], self.user.cloud.name
+        self.assertEqual(shown["tls"], {"port": 4002, "connection": f"secure://USER@{address}:4002"})
+        self.assertEqual(agent.given["address"], address)
+        own = {**self.store.variables(), "OS_USERNAME": name, "OS_PROJECT_NAME": name, "OS_PASSWORD": "secret"}
+
+        def command(*words):
+            words = [ringfort.BINARY, "database", *words]
+            return subprocess.run(words, env={**os.environ, **own}, capture_output=True, text=True)
+
+        authority = self.store.scratch / "ca.pem"
+        authority.write_text(command("certificate", "shop").stdout)
+        verify = ["openssl", "verify", "-CAfile", authority, "-purpose", "sslserver", "-verify_ip", address]
+        subprocess.run(verify, input=agent.given["certificate"].encode(), check=True, capture_output=True)
+
+        self.user.wait(instance, lambda one: "restorable_from" in one["archive"])
+        files = {"01": base64.b64encode(b"a $ecret row" * 15_800).decode(), "02": "AAAA"}
+        agent.outbox.update(files)
+        self.assertIn("can be restored to a time from", command("restore", "shop", "--to", "1d ago").stderr)
+        done = command("restore", "shop", "--to", "latest", "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual((json.loads(done.stdout)["ip"], self.agent(instance).inbox), ([address], files))
+        self.assert_password_is_not_kept()
+        for path in (self.store.log, *self.store.data.glob("cloud/*.db*")):
+            self.assertNotIn(agent.given["key"].splitlines()[1].encode(), path.read_bytes(), path)
+
+        self.agent(instance).logs["error"] = "<b>checkpoint"
+        visitor = Visitor(self.store.cloud_port)
+        visitor.submit(visitor.get("/dashboard/"), user=name, password="secret")
+        for tab, text in (("summary", f"secure://USER@{address}"), ("metrics", "CPU"), ("log", "<b>checkpoint")):
+            self.assertIn(text, visitor.get("/dashboard/database-instances", id=instance, tab=tab).text)
+        self.assertIsInstance(self.user("GET", f"instances/{instance}/metrics/disk-read?granularity=60"), list)
+        self.assertEqual(command("archive", "shop", "--days", "0").returncode, 0)
+        self.user.wait(instance, lambda _: not self.agent(instance).given["archives"])
 
 
 @full_only
