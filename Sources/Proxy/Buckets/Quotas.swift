@@ -26,9 +26,9 @@ struct Quota: Equatable, Sendable {
         return used > bytes ? nil : bytes - used
     }
 
-    /// Parts that wait for the sweeper count in no quota, but may take only as much again. Clients retry this refusal.
+    /// Parts that wait for the sweeper count in no quota, but may take only twice as much. Clients retry this refusal.
     func checkBacklog(ofUnusedParts unused: Int64) throws(OperationError) {
-        guard let bytes, UInt64(clamping: unused) > max(bytes, Self.minBacklog) else { return }
+        guard let bytes, UInt64(clamping: unused) / 2 > max(bytes, Self.minBacklog / 2) else { return }
         throw OperationError(.unavailable, "The parts of deleted objects are still being removed. Please try again.")
     }
 

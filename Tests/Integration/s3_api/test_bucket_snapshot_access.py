@@ -14,7 +14,7 @@ import requests
 from harness.barriers import run_workers
 from harness.cloud_client import run_swift
 from harness.operating import s3_client
-from harness.ringfort import call, ringfort_json
+from harness.ringfort import call, ringfort, ringfort_json
 from harness.s3 import Bucket, connect
 from s3_api.test_s3_policies import PolicyTestCase
 from swift_api.test_advisories import signed
@@ -198,7 +198,20 @@ class RequestTests(SnapshotTestCase):
 
         (part,) = self.send("GET", bucket=segments)["snapshots"]
         self.assertIn("is deleted with that", self.send("DELETE", f"name={part['name']}", 409, bucket=segments))
+        self.send("POST", f"name={part['name']}&lock-until={in_days(1)}", 409, bucket=segments)
         self.assertEqual(self.client("DELETE", f"/{segments}").status, 409)
+        moved = ringfort(
+            "bucket",
+            "transfer",
+            f"{self.account}/{segments}",
+            "--to",
+            "admin",
+            "--dry-run",
+            "--data",
+            self.store.data,
+            check=False,
+        )
+        self.assertIn("is shared between", moved.stdout)
         page = self.send("POST", "name=one", subresource="snapshot-restore")
         self.assertEqual((page["failed"], page.get("next"), bodies(self.name)), ([], None, old))
 
@@ -218,6 +231,30 @@ class RequestTests(SnapshotTestCase):
             self.assertIsNone(self.send("GET", bucket=f"{fork}_segments")["base"])
             self.assertEqual(bodies(fork), old)
             ringfort_json("verify", f"AUTH_{self.account}/{fork}", "--data", self.store.data)
+
+    def test_a_restore_finds_segments_of_any_name(self):
+        segments = f"{self.container}_segments"
+        self.client("PUT", segments)
+        self.client("PUT", f"{segments}/x/1", b"old")
+        self.client("PUT", f"{self.container}/static?multipart-manifest=put", json.dumps([{"path": f"{segments}/x/1"}]))
+        self.client("PUT", f"{self.container}/dynamic", b"", {"X-Object-Manifest": f"{segments[1:]}/x/"})
+        self.take()
+        self.client("DELETE", f"{self.container}/static?multipart-manifest=delete")
+        self.assertEqual(self.send("POST", "name=one&key=static", subresource="snapshot-restore")["failed"], [])
+        self.assertEqual(self.get("static"), b"old")
+        self.client("DELETE", f"{self.container}/dynamic")
+        self.client("PUT", f"{segments}/x/2", b"new")
+        (failure,) = self.send("POST", "name=one", subresource="snapshot-restore")["failed"]
+        self.assertEqual(failure["key"], "dynamic")
+
+    def test_a_fork_continues_after_its_segments_were_forked(self):
+        segments = f"{self.name}_segments"
+        self.client("PUT", f"/{segments}")
+        self.take()
+        first = self.fork(snapshot="one")
+        self.s3.delete_bucket(Bucket=first.name)
+        self.assertRefused("OperationAborted", self.fork)
+        self.fork(snapshot="one")
 
     def test_a_client_that_deletes_segments_in_a_fork_leaves_its_parent_whole(self):
         swift, work = self.swift_client()

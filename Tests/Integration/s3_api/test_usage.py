@@ -175,7 +175,7 @@ class UsageTests(SnapshotTestCase):
         self.command("workers", "pause", "upload-sweeper")
         self.addCleanup(self.command, "workers", "resume", "upload-sweeper")
         self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": str(10 << 20)})
-        for status in (201, 503):
+        for status in (201, 201, 503):
             upload = Upload(self.bucket, "big")
             upload.send(1, bytes(9 << 20))
             upload.complete()

@@ -28,6 +28,9 @@ package struct BucketSnapshots {
         let catalog = try await amend { catalog, _ in
             guard let index = catalog.index(of: name) else { throw Self.missing }
             let snapshot = catalog.snapshots[index]
+            guard snapshot.origin != .segments else {
+                throw OperationError(.conflict, "It has the segments of another bucket's snapshot. Lock that one.")
+            }
             guard until >= snapshot.lockedUntil ?? 0 else { throw snapshot.lockRefusal }
             // Later restores would push it out otherwise.
             if snapshot.origin == .restore {
@@ -85,14 +88,9 @@ package struct BucketSnapshots {
     package func amendWithItems(_ change: (inout SnapshotCatalog, TableHead) throws -> [ObjectHead.Header])
         async throws(OperationError) -> SnapshotCatalog
     {
-        var isInTransfer = false
-        let decided = try await decide { catalog, head in
-            isInTransfer = TransferMark(of: head) != nil
-            return try change(&catalog, head)
-        }
+        let decided = try await decide(change)
         guard decided.isUnsettled || decided.isRetired else { return decided }
-        // The segments may follow a transferred bucket to its new account.
-        for snapshot in decided.unused where !isInTransfer { await segments.release(snapshot.segments) }
+        for snapshot in decided.unused { await segments.release(snapshot.segments) }
         // If this fails, the next amendment does it.
         let settled = try? await decide { catalog, head in
             catalog.settle(after: decided)
@@ -118,7 +116,12 @@ package struct BucketSnapshots {
                 let items = try change(&catalog, head)
                 // A worker may be deleting the bucket. A catalog that is newer than that could retire the next one.
                 let isFinal = head.isUnlisted && catalog.snapshots.isEmpty && catalog == before
-                return isFinal ? items : items + [catalog.header]
+                let header = catalog.header
+                // Only a container of segments can get there, with its own snapshots and those of its bucket.
+                guard header.value.count <= CompressedItem.maxStoredLength else {
+                    throw OperationError(.conflict, "The container's list of snapshots is full. Delete some first.")
+                }
+                return isFinal ? items : items + [header]
             }
         } catch {
             throw OperationError(wrapping: error)

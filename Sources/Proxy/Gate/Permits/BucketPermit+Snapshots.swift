@@ -125,7 +125,10 @@ extension BucketPermit {
                 numbers.map({ $0[kind] != nil }) ?? segments.head.joinsSnapshots(in: loop.cluster)
             else { continue }
             let (_, fork) = try await permitsToFork(kind, of: parent)
-            guard try await !fork.readState().isLive else { throw fork.takenForSegments }
+            guard try await fork.readState().isLive else { continue }
+            guard try await fork.isUntouchedFork(of: segments.head, at: numbers?[kind]) else {
+                throw fork.takenForSegments
+            }
         }
     }
 
@@ -134,12 +137,19 @@ extension BucketPermit {
         for kind in SegmentContainer.allCases {
             guard let number = prepared.segments[kind] else { continue }
             let (source, fork) = try await permitsToFork(kind, of: parent)
-            guard try await fork.createFork(of: source, snapshot: "-\(number)", metadata: []) else {
-                throw fork.takenForSegments
-            }
+            guard try await !fork.createFork(of: source, snapshot: "-\(number)", metadata: []) else { continue }
+            guard try await fork.isUntouchedFork(of: source.readHead(), at: number) else { throw fork.takenForSegments }
         }
         // Like the parent's, they exist only for the fork, and must not keep their container from being deleted.
         if prepared.name.isEmpty { try await parent.snapshots.segments.amend(prepared.segments) { $0.origin = .fork } }
+    }
+
+    /// As an interrupted request leaves it.
+    private func isUntouchedFork(of parent: TableHead, at number: UInt64?) async throws -> Bool {
+        guard let snapshot = number.flatMap(parent.snapshots.snapshot(number:)) else { return false }
+        let page = try await loop.replicas.page(table, after: [], limit: 2)
+        return page.state.head?.isFork(of: snapshot, in: parent) == true && page.state.head?.isRetired == false
+            && page.rows.allSatisfy { $0.name == CatalogCopy.name }
     }
 
     private func permitsToFork(_ kind: SegmentContainer, of parent: BucketPermit) async throws -> (

@@ -63,6 +63,10 @@ struct TransferSurroundings {
     /// - Parameter time: of an earlier search. Objects with bytes that have not changed since then are skipped.
     func dependents(since time: Timestamp) async throws(OperationError) -> [String] {
         var found: [String] = []
+        let snapshots = try await loop.replicas.read(source).head?.snapshots.visible ?? []
+        if let shared = snapshots.first(where: { $0.origin == .segments || !$0.segments.isEmpty }) {
+            found.append("Its snapshot \(shared.name) is shared between a bucket and its container of segments.")
+        }
         try await forEachPage(of: TableTarget(cluster: loop.cluster, account: source.account)) {
             buckets async throws(OperationError) in
             for bucket in buckets where bucket.name != source.container && found.count < Self.maxObstacles {

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import NIOCore
 import StorageWire
@@ -79,10 +80,14 @@ package struct SnapshotRestore {
         var marker: [UInt8]? = position.marker
         if let first = position.segments, !source.segments.isEmpty {
             for kind in SegmentContainer.allCases.dropFirst(Int(first.rawValue)) {
-                try await restoreSegments(kind, after: kind == first ? position.marker : [], of: bucket, &page)
-                guard page.next == nil else { return page }
+                let start = kind == first ? position.marker : []
+                guard
+                    let next = try await restoreSegments(.prefix(segmentPrefix), in: kind, after: start, &bucket, &page)
+                else { continue }
+                page.next = Position(undo: page.undo?.number, segments: kind, marker: next)
+                return page
             }
-            (marker, bucket) = ([], try await readBucket())
+            marker = []
         }
         while let start = marker {
             let ofVersions = start.lexicographicallyPrecedes(VersionName.end)
@@ -93,6 +98,9 @@ package struct SnapshotRestore {
             while !left.isEmpty {
                 let batch = Array(left.prefix(Self.batchSize))
                 left = left.dropFirst(batch.count)
+                for candidate in batch where !source.segments.isEmpty && candidate.before != nil {
+                    try await restoreOtherSegments(of: candidate.name, &bucket, &page)
+                }
                 try await restore(batch, in: &bucket, &page)
                 if !left.isEmpty, loop.eventLoop.now >= deadline { (marker, left) = (batch.last?.name, []) }
             }
@@ -102,37 +110,94 @@ package struct SnapshotRestore {
         return page
     }
 
-    /// Brings back the segments that clients name after the selected keys. It deletes none, because newer versions and
-    /// other buckets may need them.
+    // MARK: Segments
+
+    /// Most clients name segments after their object.
+    private var segmentPrefix: [UInt8] {
+        switch selection {
+        case .prefix(let prefix): prefix
+        case .key(let key): key + [UInt8(ascii: "/")]
+        }
+    }
+
+    /// Brings back the segments of one object that lack the `segmentPrefix`, and reports those that it has gained.
+    private func restoreOtherSegments(of name: [UInt8], _ bucket: inout ContainerFacts, _ page: inout Page)
+        async throws(OperationError)
+    {
+        let place = try bucket.viewing(source).place(of: name, loop)
+        // The restore of the object itself reports one that cannot be read.
+        guard let head = try? await ComparedObject.find(place, loop)?.head, head.upload == nil else { return }
+        let owner = ObjectName(table.account, table.container, name)
+        let (key, version) = (VersionName.decode(name)?.object ?? name, VersionName.decode(name)?.id)
+        let prefix = ObjectReference.segmentPrefix(of: head, at: owner)
+        var wanted = prefix.map { [$0] } ?? []
+        if head.isStaticManifest, !segmentPrefix.isEmpty {
+            guard let text = await (try? await loop.records.open(place.beside(head.object)))?.readAll(),
+                let segments = LeftSegments.objects(in: Array(text.readableBytesView))
+            else { return page.failures.append((key, version, "Its manifest cannot be read. Repeat the restore.")) }
+            wanted = segments.map { head.meaning(of: $0.name(in: table.account)) }
+        }
+        for name in wanted {
+            guard let (stem, kind) = SegmentContainer.split(name.container), stem == table.container else { continue }
+            var marker: [UInt8]? = name.object.starts(with: segmentPrefix) ? nil : []
+            while let start = marker {
+                let selection: SnapshotDiff.Selection = prefix == nil ? .key(name.object) : .prefix(name.object)
+                marker = try await restoreSegments(selection, in: kind, after: start, &bucket, &page)
+            }
+            guard prefix != nil, try await hasNewSegments(under: name.object, in: kind) else { continue }
+            let reason = "It has segments that are newer than the snapshot. Delete them below its X-Object-Manifest."
+            page.failures.append((key, version, reason))
+        }
+    }
+
+    private func hasNewSegments(under prefix: [UInt8], in kind: SegmentContainer) async throws(OperationError) -> Bool {
+        let container = BucketSnapshots(loop, table).segments.container(kind).table
+        guard let head = try await loop.replicas.read(container).head,
+            let snapshot = source.segments[kind].flatMap(head.snapshots.snapshot(number:))
+        else { return false }
+        let live = ContainerFacts(of: container.hash, head: head)
+        let diff = SnapshotDiff(loop: loop, before: live.viewing(snapshot), after: live, selection: .prefix(prefix))
+        var marker: [UInt8]? = VersionName.end
+        while let start = marker {
+            let found = try await diff.candidates(ofVersions: false, after: start, limit: SnapshotDiff.maxChanges)
+            if found.candidates.contains(where: { $0.before == nil }) { return true }
+            marker = found.next
+        }
+        return false
+    }
+
+    /// Restores one page, and returns the marker of the next. It deletes no segment, because newer versions and other
+    /// buckets may need them.
     private func restoreSegments(
-        _ kind: SegmentContainer, after marker: [UInt8], of bucket: ContainerFacts, _ page: inout Page
-    ) async throws(OperationError) {
-        guard let number = source.segments[kind] else { return }
+        _ selection: SnapshotDiff.Selection, in kind: SegmentContainer, after marker: [UInt8],
+        _ facts: inout ContainerFacts, _ page: inout Page
+    ) async throws(OperationError) -> [UInt8]? {
+        guard let number = source.segments[kind] else { return nil }
         let container = BucketSnapshots(loop, table).segments.container(kind).table
         let state = try await loop.replicas.read(container)
         guard state.isLive, let snapshot = state.head?.snapshots.snapshot(number: number), snapshot.isVisible else {
-            return page.failures.append((container.container, nil, "The container no longer has the segments."))
+            page.failures.append((container.container, nil, "The container no longer has the segments."))
+            return nil
         }
-        let prefix =
-            switch selection {
-            case .prefix(let prefix): prefix
-            case .key(let key): key + [UInt8(ascii: "/")]
-            }
+        let bucket = facts
         var undo = page.undo
         var restore = SnapshotRestore(
-            loop: loop, table: container, source: snapshot, selection: .prefix(prefix), keepsNew: true, undoName: nil)
+            loop: loop, table: container, source: snapshot, selection: selection, keepsNew: true, undoName: nil)
         restore.takeOuterUndo = { () async throws(OperationError) -> UInt64? in
             if undo == nil { undo = try await takeUndo(of: bucket) }
             return undo?.segments[kind]
         }
         let done = try await restore.page(from: Position(undo: undo?.segments[kind], marker: marker))
+        if page.undo != undo { facts = try await readBucket() }
         page.undo = undo
         page.restored += done.restored
         page.versions += done.versions
         page.skipped += done.skipped
         page.failures += done.failures
-        page.next = done.next.map { Position(undo: undo?.number, segments: kind, marker: $0.marker) }
+        return done.next?.marker
     }
+
+    // MARK: Keys
 
     private func restore(_ batch: [SnapshotDiff.Candidate], in bucket: inout ContainerFacts, _ page: inout Page)
         async throws(OperationError)
