@@ -202,7 +202,7 @@ final class TrashTests {
     }
 
     /// No disk may end up both in use and in an item, whose expiry would delete it.
-    @Test func aRestoreOfTheCloudsDatabaseKeepsTheTrashAsItIs() throws {
+    @Test(arguments: [true, false]) func aRestoreOfTheCloudsDatabaseKeepsTheTrashAsItIs(isPresentLive: Bool) throws {
         let tables = BlockStorageService.tables { [disks = cloud.disks] in [0: disks] }
         func copy(_ name: String) throws -> String {
             let member = DatabaseSet.Member(
@@ -218,11 +218,14 @@ final class TrashTests {
         let present = try copy("present")
         defer { for file in [backup, present] { for suffix in ["", "-wal", "-shm"] { unlink(file + suffix) } } }
         let merge = try TableMerge(backup: backup, present: present, migrations: tables.migrations)
-        let restoration = Restoration(now: 0)
+        let restoration = Restoration(now: 7)
+        restoration.isPresentLive = isPresentLive
         try tables.prepare(merge, restoration)
         try tables.merge(merge, restoration)
         #expect(!restoration.hasLostRows)
         #expect(try merge.texts("SELECT name FROM volume") == ["restored later"])
         #expect(try merge.texts("SELECT name FROM trash ORDER BY name") == ["deleted later", "kept"])
+        // Without the present rows, either may have been restored since.
+        #expect(try merge.texts("SELECT name FROM trash WHERE updated_at = 7").count == (isPresentLive ? 0 : 2))
     }
 }

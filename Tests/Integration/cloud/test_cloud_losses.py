@@ -39,7 +39,7 @@ UNREAD = {
     "/diagnostics|/ringfort/nodes|/os-simple-tenant-usage|/get_pools|/metric/v1/status": "It measures the moment.",
     "ringfort (status|clock show|rebalance status|upgrade status|volume usage|cloud backup list)": "The same.",
     "ringfort (server|schedule|bucket|ls)": "It shows the project admin what a route or an operation lists.",
-    "ringfort (volume|image) list|/os-server-hardware": "Another listing has the same.",
+    "ringfort (volume|image) list|ringfort trash|/os-server-hardware": "Another listing has the same.",
     "/saved-ports/": "Only the compute service can call it, and the ports are listed.",
     "ringfort ring": "It reads a file.",
 }
@@ -49,6 +49,7 @@ EMPTY = {
     "/networking/v2.0/(agents|availability_zones)|/topology|/os-server-password": "It takes a real hypervisor.",
     "/tasks$|/messages$|/deleted_projects": "It lists operations that are running or have failed.",
     "/cdroms|/os-attached-backups": "It is attached for a moment's work.",
+    "/trash(/|$)": "Nothing has been deleted. The cloud's simulation restores a database with items.",
     "/image/v2/cache": "A cache is filled again.",
     "lbaas/(availabilityzones|flavors)|minimum_bandwidth_rules|s3 GetBucketLocation": "It is always empty.",
     "iam List(InstanceProfiles|MFA|SSH|ServiceSpecific|Signing)": "It is always empty.",

@@ -60,7 +60,7 @@ package struct TrashItem: Record {
     package var restoreID: String?
     /// Its data is gone, and the row stays until its time is over to say why.
     package var eviction: Eviction?
-    /// When its restore began, or it was evicted.
+    /// When its restore began, it was evicted, or a backup of the database brought its row back.
     package var updatedAt: Int64?
     /// An object that only its bin's service reads. `nil` after an eviction, and in `summaries`.
     package var contents: JSONValue?

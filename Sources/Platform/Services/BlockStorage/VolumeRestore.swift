@@ -142,7 +142,7 @@ private struct VolumeRestore {
                 try item.delete(in: merge.rows)
                 continue
             }
-            item.createdAt = restoration.now
+            item.updatedAt = restoration.now
             try item.update(in: merge.rows)
             if isMissing { returned.append(item.id.text) }
         }

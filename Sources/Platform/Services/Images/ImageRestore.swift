@@ -30,7 +30,9 @@ extension ImagesService {
 
         try restoration.defineStale(of: "image", missing: images.missing, in: merge)
         // It may have been restored since, so it gets its full time again.
-        try merge.rows.run("UPDATE trash SET created_at = ? WHERE resource_id IN stale", [.integer(restoration.now)])
+        try merge.rows.run(
+            "UPDATE trash SET updated_at = ? WHERE resource_id IN stale AND eviction IS NULL",
+            [.integer(restoration.now)])
         let isArriving = "id IN stale AND status IN ('saving', 'uploading', 'importing')"
         try list(merge.texts("SELECT id FROM image WHERE \(isArriving)"), .interrupted)
         try merge.rows.run("DELETE FROM location WHERE image_id IN stale AND state <> 'there'")

@@ -59,7 +59,11 @@ struct TrashLimits: Sendable {
         gigabytes = quotas[Self.gigabytesKey]
     }
 
-    func expiry(of item: TrashItem) -> Int64 { item.createdAt + Int64(seconds) * Moment.second }
+    /// The time of an item that has come back with a backup of the database starts again.
+    func expiry(of item: TrashItem) -> Int64 {
+        let isIdle = item.eviction == nil && item.restoreID == nil
+        return max(item.createdAt, isIdle ? item.updatedAt ?? 0 : 0) + Int64(seconds) * Moment.second
+    }
 
     /// How many of a project's items, oldest first, have to go. The newest stays, however large it is.
     func surplus(of items: [TrashItem]) -> Int {

@@ -211,7 +211,7 @@ struct VolumeTrash: Sendable {
         }
         contents.save(in: &item)
         item.restoreID = nil
-        item.updatedAt = change.now
+        item.updatedAt = nil
         try item.update(in: change.rows)
     }
 
