@@ -5,9 +5,11 @@ import json
 import random
 import unittest
 
+from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness.command_user import CommandTestCase, Terminal
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.dashboard_client import Cloud
+from harness.mode import full_only
 from harness.ringfort import ringfort_json
 from harness.volume_api import MIB, VolumeAPI
 
@@ -128,6 +130,11 @@ class TrashTests(CommandTestCase):
         dialog = visitor.click(visitor.get("trash").row("data"), "Delete for good")
         self.assertIn("This cannot be undone.", dialog.main.text)
         self.assertIsNone(visitor.submit(dialog).row("data"))
+
+
+@full_only
+class PostgreSQLTests(OnPostgreSQL, TrashTests):
+    """The same as with files."""
 
 
 if __name__ == "__main__":
