@@ -8,7 +8,7 @@ struct ArchiveRetention {
     /// An instance has at most this many bases more than it keeps days, however much it writes.
     private static let spareBases = 8
     /// In milliseconds: a base that could not be deleted is tried again after this time.
-    private static let retryPause = 3_600_000
+    private static let retryPause = 60_000
 
     let context: Context
 
