@@ -45,6 +45,7 @@ NOT_RUN = {
     "minio.md": "It needs MinIO's client. test_s3_notifications.py runs a start script with it.",
     "conformance.md": "It is a make target, which `make test-all` runs.",
     "simulation.md": "It is a make target, which `make test-all` runs.",
+    "server-conditions.md": "It needs a guest that has failed. test_guest_conditions.py reads the same fields of one.",
     "testing.md": "It runs the tests themselves.",
 }
 

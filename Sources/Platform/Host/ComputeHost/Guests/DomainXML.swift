@@ -100,7 +100,9 @@ struct DomainXML {
             <title>\(Self.escaped(guest.name))</title>
             <memory unit='MiB'>\(guest.memoryMiB)</memory><vcpu>\(guest.vcpus)</vcpu>
             """
-        guard virtType != .test else { return head + "<os><type>hvm</type></os></domain>" }
+        guard virtType != .test else {
+            return head + "<os><type>hvm</type></os><devices><memballoon model='virtio'/></devices></domain>"
+        }
         // cloud-init recognizes OpenStack by the product name.
         let system = ["manufacturer": "Ringfort", "product": "OpenStack Compute", "serial": guest.id, "uuid": guest.id]
         let entries = system.sorted { $0.key < $1.key }.map { "<entry name='\($0)'>\($1)</entry>" }.joined()
