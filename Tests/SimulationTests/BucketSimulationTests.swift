@@ -69,6 +69,11 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: 99_401_161, varies: false).brokenPromise()?.description == nil)
     }
 
+    /// In this seed a proxy admits the deletion of a version while its bucket is being deleted.
+    @Test func aDeletionThatFindsNothingNoticesThatItsBucketIsGone() throws {
+        #expect(try BucketSimulation(seed: 17_995_524_690_000_028).brokenPromise()?.description == nil)
+    }
+
     /// In this seed a replica's write is interrupted, at a node whose clock is behind that of the previous one's.
     @Test func anInterruptedReplicaDoesNotTakeTheKeyBackAtItsSource() throws {
         #expect(try BucketSimulation(seed: 89_400_802, varies: false).brokenPromise()?.description == nil)

@@ -113,6 +113,7 @@ extension ObjectDeletion {
                     continue
                 }
             } else if check != nil || !writesMarker {
+                try await loop.records.checkAdmission(of: plan.key)
                 return .missing()
             }
             if writesMarker {

@@ -81,6 +81,8 @@ package final class VersionRemoval {
         if case .client = reason { try await DestructionAudit(loop, plan).waitForBudget() }
         do {
             let deletion = try await repeatAttempts()
+            // Where nothing was written, nothing has noticed that the bucket is gone.
+            if case .missing = deletion, case .client = reason { try await loop.records.checkAdmission(of: plan.key) }
             // An attempt that seemed to fail may have destroyed what the last one has missed.
             await audit(.success)
             return deletion
