@@ -103,8 +103,11 @@ extension SnapshotModel {
         var bucket = cut.bucket
         if case .fork(let parent, _) = cut.action { bucket = parent }
         return history(of: bucket).contains { write in
-            write.outcome == .unknown && write.key == key && !write.isRead && !cut.precedes(write)
-                && !(200..<300 ~= write.status) && disturbances.contains { $0 >= write.began }
+            let hasFailed = write.outcome == .unknown && !(200..<300 ~= write.status)
+            // Its first attempt has failed at the fence, and a later fault delays the second one.
+            let isRepeated = disturbances.contains { $0 >= max(start, cut.ended) && $0 <= write.ended }
+            return (hasFailed || isRepeated) && write.key == key && !write.isRead && !cut.precedes(write)
+                && disturbances.contains { $0 >= write.began }
         }
     }
 }
