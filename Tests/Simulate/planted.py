@@ -192,7 +192,7 @@ BUGS = [
         "handoffs give up what the replicas have not taken",
         "ObjectServer/Replicator/MisplacedObjects.swift",
         "guard !lacking.isEmpty else { return eventLoop.makeSucceededFuture(held) }",
-        "guard !lacking.isEmpty, !PLANTED else { return eventLoop.makeSucceededFuture(held.union(lacking)) }",
+        "guard !lacking.isEmpty, !PLANTED else { return eventLoop.makeSucceededFuture(held.union(lacking.map(\\.hash))) }",
     ),
     (
         "updates of containers end with their process",
