@@ -32,6 +32,7 @@ UNREAD = {
         "Another route lists the same."
     ),
     "/servers/{id}/os-schedules$": "It selects from the schedules that are listed.",
+    "/os-last-backups|/metric/v1/usage/projects": "It sums up what another route lists.",
     "^/store/|/restore_points|/rewind_window|/metric/{name}/|projects/{id}/resources|s3 ListObject": (
         "Another listing has the same."
     ),
