@@ -271,7 +271,7 @@ class RestoreTests(S3TestCase):
         listed = self.send("GET", "snapshots").json()["snapshots"]
         number = next(snapshot["number"] for snapshot in listed if snapshot["name"] == undo)
         # The token of a restore that has taken this snapshot, and has yet to come to the key.
-        token = base64.urlsafe_b64encode(f"{number}:a".encode()).decode().rstrip("=")
+        token = base64.urlsafe_b64encode(f"{number}::a".encode()).decode().rstrip("=")
         self.assertEqual(self.restore(continuation_token=token)["skipped"], 1)
         self.assertEqual(self.get("b"), b"newer")
 
