@@ -1,6 +1,7 @@
 import Hypervisor
 import JSON
 import PlatformKit
+import SQL
 import ServiceAPI
 import TestWorld
 import Testing
@@ -75,6 +76,18 @@ final class ServerConditionTests {
         #expect(events.isEmpty)
         pass(15)
         #expect(try condition() == "host_unreachable")
+    }
+
+    @Test func aHostWithRelease1EndsItsConditionWithoutAReport() throws {
+        other.stop()
+        pass(65)
+        #expect(try condition() == "host_unreachable")
+        let context = try #require(cloud.node.run).compute.context
+        _ = try context.database.write {
+            try $0.run("UPDATE compute_host SET updated_at = ? WHERE name = 'b'", [.integer(context.world.now)])
+        }
+        pass(3)
+        #expect(try condition() == nil)
     }
 
     @Test func aStoppedServerHasNoCondition() throws {

@@ -36,12 +36,19 @@ final class ConditionWatch: Sendable {
                 try record(reported[id], of: ServerID(id), on: host)
             }
         }
-        try markSilentHosts()
+        let before = state.withLock { $0.heartbeats }
+        let overdue = try overdue()
+        // A host with release 1.0 stores its own heartbeats, so no report of it arrives here.
+        let alive = state.withLock { $0.heartbeats }.filter { $0.value.time > before[$0.key]?.time ?? .max }
+        for server in alive.isEmpty ? [] : try context.conditions.affected() where alive[server.host] != nil {
+            if server.condition == .hostUnreachable { try record(nil, of: server.id, on: server.host) }
+        }
+        try markSilentHosts(among: overdue)
     }
 
     /// A machine that only refuses the probe has stopped its node, as for an upgrade. It counts once it is down.
-    private func markSilentHosts() throws {
-        let occupied = try overdue().map { (heartbeat: $0, servers: try unmarkedServers(on: $0.host)) }
+    private func markSilentHosts(among overdue: [Heartbeat]) throws {
+        let occupied = try overdue.map { (heartbeat: $0, servers: try unmarkedServers(on: $0.host)) }
             .filter { !$0.servers.isEmpty }
         guard !occupied.isEmpty else { return }
         let silent = context.configuration.cluster.silentNodes(among: occupied.map(\.heartbeat.nodeID))
