@@ -147,6 +147,30 @@ final class DatabaseCareTests {
         #expect(try owner.leaks() == [])
     }
 
+    @Test func aFormerPrimaryKeepsItsArchiveInTheTrashAndComesBackWritable() throws {
+        let former = try owner.newArchivedInstance()
+        try owner.act(on: owner.newInstance(["replica_of": .string(former)]), "promote_to_replica_source")
+        try cloud.finishOperations()
+        try owner.restoreFromTrash(owner.trashed(former))
+        try cloud.finishOperations()
+        #expect(try owner.instance(former).status == "ACTIVE" && owner.instance(former).replicaOf == nil)
+        #expect(try archives(former).first?.bases.count == 1 && owner.inconsistencies(areRunning: true) == [])
+    }
+
+    @Test func anInstanceComesBackClosedOnAnotherNetworkOnceItsOwnIsDeleted() throws {
+        let id = try owner.newInstance()
+        let item = try owner.trashed(id)
+        try cloud.send("networking", "DELETE", "v2.0/networks/\(owner.tenant.network)")
+        #expect(throws: Fault.self) { try owner.restoreFromTrash(item) }
+        let network = try cloud.create("networking", "v2.0/networks", "network", ["name": "other"])
+        let subnet: JSONValue = ["network_id": .string(network), "cidr": "10.9.0.0/24", "ip_version": 4]
+        _ = try cloud.create("networking", "v2.0/subnets", "subnet", subnet)
+        #expect(try owner.restoreFromTrash(item).items("notes").count == 1)
+        try cloud.finishOperations()
+        #expect(try address(id)?.hasPrefix("10.9.") == true && owner.instance(id).status == "ACTIVE")
+        #expect(try owner.instance(id).access.allowedCIDRs == DatabaseAccess.closed.allowedCIDRs)
+    }
+
     @Test func aConditionShowsAtOnceAndOutlastsProbes() throws {
         let id = try owner.newInstance()
         let server = try #require(try owner.instance(id).serverID)

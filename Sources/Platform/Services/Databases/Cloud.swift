@@ -23,6 +23,15 @@ struct Cloud: Sendable {
         return service
     }
 
+    /// The same user with the rights of a member of a project.
+    func asMember(of project: String) -> Cloud {
+        let scope = Caller.Named(id: project, name: project)
+        let member = Caller(
+            user: caller.user, domain: caller.domain, scope: .project(scope, domain: caller.domain),
+            roles: ["member", "reader"])
+        return Cloud(context: context, caller: member, requestID: requestID)
+    }
+
     /// The external network that a router connects a network to.
     func externalNetwork(behind network: NetworkID) throws -> NetworkID {
         let interfaces = try networks.list(PortView.self) {

@@ -48,6 +48,7 @@ struct ArchiveRetention {
     {
         let days = instance?.archiveDays ?? 0
         var room = days == 0 ? 0 : days + Self.spareBases
+        var unusable = Self.spareBases
         // A primary's last window stays, however long it has been down.
         var keepsLast = instance?.replicaOf == nil
         return try archives.reversed().map { known in
@@ -60,11 +61,18 @@ struct ArchiveRetention {
                 if backup.status == .new || backup.status == .saving { return true }
                 if base.begunAt == archive.attemptedAt { archive.baseProblem = backup.fault }
                 guard backup.status == .completed else { return false }
-                let isNeeded = room > 0 && (keepsLast || end ?? archive.completeUntil ?? cutoff >= cutoff)
-                room -= isNeeded ? 1 : 0
+                // One that the log has not passed is of use only while it still may.
+                var isNeeded =
+                    days > 0 && instance?.replicaOf == nil
+                    && (instance?.health.archive ?? archive.label) == archive.label
                 if let time = base.time, time <= archive.completeUntil ?? 0 {
+                    isNeeded = room > 0 && (keepsLast || end ?? archive.completeUntil ?? cutoff >= cutoff)
+                    room -= isNeeded ? 1 : 0
                     end = time
                     keepsLast = false
+                } else if isNeeded {
+                    isNeeded = unusable > 0
+                    unusable -= 1
                 }
                 return try isNeeded || Instance.count(where: "backup_id = ?", [backup.id.sql], in: rows) > 0
             }.reversed()

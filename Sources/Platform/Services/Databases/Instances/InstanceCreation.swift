@@ -153,12 +153,8 @@ struct InstanceCreation {
     private func nic(beside primary: Instance?, after backup: Backup?) throws -> Instance.NIC {
         // An administrator who restores for another project can choose only what its members can.
         let isForOther = cloud.caller.project?.id != call.projectID
-        let (user, domain) = (cloud.caller.user, cloud.caller.domain)
-        let project = Caller.Named(id: call.projectID, name: call.projectID)
-        let member = Caller(
-            user: user, domain: domain, scope: .project(project, domain: domain), roles: ["member", "reader"])
-        let caller = isForOther ? member : cloud.caller
-        let networks = try Cloud(context: context, caller: caller, requestID: call.id).networks
+        let acting = isForOther ? cloud.asMember(of: call.projectID) : cloud
+        let (caller, networks) = (acting.caller, try acting.networks)
         let fields = request.nics.first ?? CreateDatabaseInstanceRequest.NIC()
         let subnet = try fields.subnetID.flatMap { try networks.find(SubnetView.self, $0) }
         let former = try (backup?.access?.address?.networkID).flatMap { try networks.find(NetworkView.self, $0) }

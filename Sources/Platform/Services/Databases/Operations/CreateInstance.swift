@@ -62,7 +62,8 @@ struct CreateInstance: InstanceOperation {
             try $0.cloud.volumes.finishRestore(of: trash.itemID, restoreID: header.id)
         }
         return network + [
-            withdraw(trash), server, .prepare(replaying: nil, from: .backup),
+            withdraw(trash), server, InstanceStep("detach", { try detach($0) }),
+            .prepare(replaying: nil, from: .backup),
             InstanceStep.provision.then { try launch($0, $1) }, leave.retried, .finish(),
         ]
     }
@@ -105,6 +106,15 @@ struct CreateInstance: InstanceOperation {
         }
         step.isAlwaysUndone = true
         return step
+    }
+
+    /// A replica from the trash comes back on its own.
+    private func detach(_ work: InstanceWork) throws {
+        let instance = try work.instance()
+        // A volume with a new id is prepared as a primary by the next step.
+        if try ignoring(409, 502, 503, body: { try work.guest(instance).status() })?.state == .waiting { return }
+        try work.awaitEngine(instance) { _ in }
+        if try work.guest(instance).status().isReplica { try work.guest(instance).send(Agent.promote) }
     }
 
     private func launch(_ work: InstanceWork, _ rows: SQLConnection) throws {

@@ -26,14 +26,17 @@ struct DeleteInstance: InstanceOperation {
         ]
     }
 
-    /// A replica has no data of its own, and neither has an instance that has never run.
+    /// An instance that has never run has no data of its own. A replica has only the archive from when it was a primary.
     private func release(_ resources: Resources) throws {
         var instance = resources.instance
         instance.addresses = addresses ?? []
-        if instance.launchedAt != nil, instance.replicaOf == nil {
+        let hasArchive = try resources.context.read { rows in
+            try Archive.all(of: header.instanceID, in: rows).contains { try $0.window(in: rows) != nil }
+        }
+        if instance.launchedAt != nil, instance.replicaOf == nil || hasArchive {
             try resources.deleteServers { _ in true }
             try resources.cloud.volumes.putInTrash(
-                instance.trashItem(TrashItemID(header.id), by: userID ?? instance.userID))
+                instance.trashItem(TrashItemID(header.id), by: userID ?? instance.userID, resources.context))
         }
         try resources.release()
     }

@@ -66,7 +66,7 @@ struct RestoreInstance: InstanceOperation {
         former.publicAddress = nil
         // A volume that is being deleted has been refused by a trash that is turned off.
         if volume.condition != .deleting {
-            try work.cloud.volumes.putInTrash(former.trashItem(TrashItemID(header.id), by: userID))
+            try work.cloud.volumes.putInTrash(former.trashItem(TrashItemID(header.id), by: userID, work.context))
         }
         try work.cloud.remove(work.cloud.volumes.find(VolumeView.self, oldVolumeID))
     }
@@ -74,15 +74,21 @@ struct RestoreInstance: InstanceOperation {
 
 extension Instance {
     /// The instance and its data volume, as the trash keeps them.
-    func trashItem(_ item: TrashItemID, by user: String) -> NewTrashItem {
-        NewTrashItem {
+    func trashItem(_ item: TrashItemID, by user: String, _ context: Context) throws -> NewTrashItem {
+        // Its version may be deleted, and registered again, while it is there.
+        let version = try context.read { try self.version(in: $0) }
+        let datastore = DatastoreChoice {
+            $0.type = version.datastoreName
+            $0.version = version.engine.version
+        }
+        return NewTrashItem {
             $0.id = item
             $0.kind = .database
             $0.resourceID = id.text
             $0.name = name
             $0.projectID = projectID
             $0.userID = user
-            $0.details = stored
+            $0.details = stored.with([JSONMember("datastore", datastore.stored)])
             $0.volumeIDs = [volumeID]
         }
     }
