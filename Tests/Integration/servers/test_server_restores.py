@@ -318,6 +318,19 @@ class OwnerTests(RestoreTestCase):
         (port,) = self.admin.ports(f"device_id={self.document(*words)['id']}")
         self.assertEqual((port["project_id"], port["network_id"]), (self.admin.project, own))
 
+    def test_a_server_from_the_trash_outlives_its_flavor_but_not_the_access_to_it(self):
+        user, flavor = self.user, self.admin.flavor(**{"os-flavor-access:is_public": False})
+        self.admin("POST", f"flavors/{flavor}/action", {"addTenantAccess": {"tenant": user.project}})
+        server = user.boot(self.image, flavorRef=flavor)
+        user.remove(server)
+        self.admin("POST", f"flavors/{flavor}/action", {"removeTenantAccess": {"tenant": user.project}})
+        (item,) = user("GET", "/volume/v3/trash")["items"]
+        request = ("POST", f"/volume/v3/trash/{item['id']}/restore", {"restore": {}})
+        self.refused(403, *request, says="may no longer use the flavor")
+        self.admin("DELETE", f"flavors/{flavor}")
+        user(*request)
+        self.assertEqual(user.settle(server)["flavor"]["ram"], 64)
+
     def test_an_imported_backup_returns_to_its_project(self):
         user, network, folder = self.user, self.user.network(), self.store.scratch / "usb"
         folder.mkdir()

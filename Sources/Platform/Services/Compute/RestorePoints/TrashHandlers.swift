@@ -1,4 +1,5 @@
 import PlatformKit
+import SQL
 import ServiceAPI
 
 /// Brings a server back from the trash. Block storage keeps the item, and passes the user's request on.
@@ -22,6 +23,7 @@ struct TrashHandlers: Sendable {
             kind: "trash", serverID: ServerID(item.resourceID), serverName: item.name ?? item.resourceID,
             projectID: item.projectID,
             past: try ServerDescription(stored: item.details))
+        if let flavor = source.past.trashed?.flavor { try requireAccess(to: flavor, call) }
         let origin = try ServerOrigin(source, body, context, call) { original in
             guard original?.vmState != .building else {
                 throw Fault.conflict("Instance \(source.serverID) is being restored.").with(ServerFault.busy)
@@ -35,6 +37,19 @@ struct TrashHandlers: Sendable {
         view.name = created.template.name
         view.notes = created.report?.notes ?? []
         return view
+    }
+
+    /// A server outlives its flavor, but a restore does not return access that has been taken away.
+    private func requireAccess(to flavor: Flavor, _ call: Call) throws {
+        let id = FlavorID(String(flavor.id.text.prefix { $0 != ":" }))
+        var usable = Flavor.visible(to: call)
+        usable.add("id = ?", [id.sql])
+        let isWithdrawn = try context.read { rows in
+            try Flavor.find(id, in: rows) != nil && Flavor.count(where: usable.sql, usable.values, in: rows) == 0
+        }
+        guard isWithdrawn else { return }
+        throw Fault(
+            403, "The project may no longer use the flavor \(flavor.name). An administrator can restore the server.")
     }
 
     /// The item has the disks that went with the server. Its other volumes were only detached.
