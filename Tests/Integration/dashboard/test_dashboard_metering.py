@@ -51,7 +51,7 @@ class PlotTests(MeteringTestCase):
         self.assertIn("30 d ago", plot(self.admin.click(page, "30 days"), "Network").text)
 
         def has_samples():
-            return "On the host 512 MiB" in self.admin.get(page.url).text
+            return "Used 256 MiB On the host 256 MiB" in self.admin.get(page.url).text
 
         eventually(has_samples, "the guest's own samples are shown", 120, pause=0.5)
 
@@ -81,8 +81,7 @@ class PlotTests(MeteringTestCase):
     @full_only
     def test_alarms(self):
         admin = self.admin
-        rule = {"threshold": "100.5", "evaluation_periods": "1", "alarm_actions": "log://a"}
-        rule["metric"] = "Memory on the host"
+        rule = {"metric": "Memory use", "threshold": "100.5", "evaluation_periods": "1", "alarm_actions": "log://a"}
         form = admin.click(admin.get("servers", id=self.server, tab="metrics"), "Create alarm")
         refused = admin.submit(form, threshold="high")
         self.assertEqual([field["name"] for field in refused.all("input") if field["aria-invalid"]], ["threshold"])
