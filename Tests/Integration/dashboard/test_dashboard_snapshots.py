@@ -51,7 +51,7 @@ class SnapshotPageTests(unittest.TestCase):
 
         # A restore goes on that has skipped two keys, and whose undo is snapshot 1.
         user.upload("main/top", b"late")
-        token = base64.urlsafe_b64encode(b"1:").decode().rstrip("=")
+        token = base64.urlsafe_b64encode(b"1::").decode().rstrip("=")
         rest = user.post(f"objects?action=restore&id=main--at-good%2F&after=2%3A{token}")
         self.assertIn("Left 3 object(s)", rest.message)
 
