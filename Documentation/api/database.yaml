@@ -1526,7 +1526,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     post:
       x-rule: "instance:create"
-      x-roles: [member]
+      x-roles: [admin]
       requestBody:
         content:
           application/json: {schema: {type: object, properties: {restore: {$ref: "#/components/schemas/TrashRestoreRequest.request"}}, required: [restore]}}
@@ -1699,6 +1699,7 @@ components:
         created: {type: string, format: iso-8601}
         updated: {type: string, format: iso-8601}
         port: {type: integer}
+        launched_at: {type: [string, "null"], format: iso-8601}
         locality: {type: [string, "null"], enum: [affinity, anti-affinity, null]}
         service_status_updated: {type: [string, "null"], format: iso-8601}
         addresses: {type: [array, "null"], items: {$ref: "#/components/schemas/DatabaseInstanceView.Address"}}
