@@ -240,9 +240,10 @@ struct LostListingTests {
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)
         let target = cluster.target("gone")
+        let written = Timestamp(ticks: Clock.ticks(skew: 0))
         cluster.purgeRow(of: target, at: Timestamp(ticks: Clock.ticks(skew: 1_000)))
         let head = ObjectHead(target, etag: [], size: 1, metadata: ObjectMetadata(contentType: []))
-        let row = TableRow(object: head, policy: 0, timestamp: Timestamp(ticks: Clock.ticks(skew: 0)))
+        let row = TableRow(object: head, policy: 0, timestamp: written)
         let batch = ForwardedRows(
             table: target.containerHash, head: nil, rows: [row], isPatient: true, reserveAccess: .limited)
         try await cluster.run { try await $0.replicas.shards.deliver(batch) }
