@@ -296,7 +296,9 @@ class ReportTests(OwnedBucketTestCase):
         self.assertNotIn("idle", text)
         self.assertNotIn("next-door", text)
 
-        short = ringfort("access", "--data", cloud.data, f"{self.account}/{bucket.name}", "--max-objects", 0, check=False)
+        short = ringfort(
+            "access", "--data", cloud.data, f"{self.account}/{bucket.name}", "--max-objects", 0, check=False
+        )
         self.assertEqual(short.returncode, 1)
         self.assertIn("NOT CHECKED\n  The ACLs of the objects", short.stdout)
         self.assertIn("there is no bucket", ringfort("access", "--data", cloud.data, "absent", check=False).stderr)
