@@ -103,7 +103,8 @@ package struct AuditSearch: Sendable {
             batch.aliases.first { wanted.contains($0.key) }.map { wanted.replacing($0.key, with: $0.value) } ?? wanted
         }
         // Most batches lack the text altogether, which is much cheaper to find out than parsing them.
-        let texts = filters.filter { !["since", "until", "marker"].contains($0.key) }.values
+        // An action matches in any letter case.
+        let texts = filters.filter { !["since", "until", "marker", "action"].contains($0.key) }.values
         guard texts.allSatisfy({ $0.contains(where: "\"\\".contains) || batch.bytes.contains(text: $0) }) else {
             return []
         }
