@@ -46,6 +46,8 @@ ELSEWHERE = {
     "bucket snapshot restore": "Integration/s3_api/test_s3_restore.py",
     "cloud restore": "IdentityTests/RestoreRevocationTests.swift",
     "cloud recover": "CloudSimulation/RecoveryLimitsTests.swift",
+    "database restore": "CloudSimulation/DatabaseCareTests.swift",
+    "trash restore": "Integration/servers/test_server_restores.py",
     "server backup import": "Integration/servers/test_server_restores.py",
     "server backup restore": "Integration/servers/test_server_restores.py",
     "server clone": "Integration/block_storage/test_volume_encryption.py",
