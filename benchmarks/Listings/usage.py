@@ -14,6 +14,7 @@ from costs import BINARY, Store
 
 SMALL = 1_000
 BATCH = 100_000
+OWN_OBJECTS = 50
 
 
 @contextlib.contextmanager
@@ -44,8 +45,10 @@ def time_usage(data: pathlib.Path, objects: int, *arguments: str) -> float:
     report = json.loads(output)
     # A closed shard counts a few rows twice until its replicas have dropped them, and says so.
     allowed = objects // 100 if report["approximate"] else 0
-    if abs(report["current"]["bytes"] - objects) > allowed:
-        raise RuntimeError(f"expected {objects} bytes: {report['current']}")
+    # The whole store also has a few objects of its own, such as the audit log.
+    allowed += 0 if arguments else OWN_OBJECTS
+    if abs(report["current"]["count"] - objects) > allowed:
+        raise RuntimeError(f"expected {objects} objects: {report['current']}")
     return elapsed * 1e3
 
 
