@@ -53,7 +53,7 @@ struct ArchiveRetention {
         var keepsLast = instance?.replicaOf == nil
         return try archives.reversed().map { known in
             var archive = known
-            let cutoff = context.now + archive.clockOffset - days * Archive.day
+            let cutoff = Int(context.world.trusted / 1000) + archive.clockOffset - days * Archive.day
             // Until when a base is needed: up to the next one.
             var end: Int?
             archive.bases = try archive.bases.reversed().filter { base in
