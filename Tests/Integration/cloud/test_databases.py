@@ -600,7 +600,6 @@ class DatabaseTests(DatabaseTestCase):
         self.assert_nothing_left()
 
 
-@full_only
 class ArchiveTests(DatabaseTestCase):
     def test_a_certificate_an_archive_and_a_restore_in_place(self):
         self.admin.register(SECURE)
