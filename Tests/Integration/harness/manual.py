@@ -60,19 +60,22 @@ def prose(page):
     return BLOCK.sub("", page.read_text())
 
 
+def anchor(heading):
+    """The link target of a heading, as GitHub makes it."""
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
 def anchors(page):
-    """The link targets of a page's headings, as GitHub makes them."""
-    headings = re.findall(r"^#+ (.*)", prose(page), re.M)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return {anchor(heading) for heading in re.findall(r"^#+ (.*)", prose(page), re.M)}
 
 
 def broken_links(pages, root):
     """The links of these pages that lead to no file below `root`, or to no heading."""
     broken = []
     for page in pages:
-        for path, anchor in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", prose(page)):
+        for path, section in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", prose(page)):
             target = (page.parent / path if path else page).resolve()
             exists = target.exists() and target.is_relative_to(root.resolve())
-            if not exists or (anchor and anchor not in anchors(target)):
-                broken.append(f"{page.relative_to(root)}: {path}#{anchor}")
+            if not exists or (section and section not in anchors(target)):
+                broken.append(f"{page.relative_to(root)}: {path}#{section}")
     return broken

@@ -240,6 +240,16 @@ class LinkTests(unittest.TestCase):
         self.assertTrue(named and linked)
         self.assertEqual({page for page in named | linked if not (ROOT / page).exists()}, set())
 
+    def test_the_sections_that_other_files_name_exist(self):
+        """As `Documentation/PAGE.md#anchor`, or as `"Heading" in Documentation/PAGE.md`."""
+        files = [*ROOT.glob("Sources/**/*.swift"), *ROOT.glob("monitoring/**/*"), *ROOT.glob("packaging/**/*")]
+        text = "".join(path.read_text(errors="replace") for path in files if path.is_file())
+        page = r"(Documentation/[\w/-]+\.md)"
+        named = set(re.findall(rf"{page}#?([\w-]*)", text))
+        named |= {(path, manual.anchor(heading)) for heading, path in re.findall(rf'"([^"\n]+)" in `?{page}', text)}
+        self.assertTrue(any(anchor for _, anchor in named))
+        self.assertEqual({(path, one) for path, one in named if one not in {"", *manual.anchors(ROOT / path)}}, set())
+
 
 class CoverageTests(unittest.TestCase):
     """Every page's first example is run, or `NOT_RUN` says why not."""
