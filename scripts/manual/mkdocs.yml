@@ -25,6 +25,8 @@ theme:
 
 markdown_extensions:
   - pymdownx.superfences
+  # Steps keep their numbers after a code block, as on GitHub.
+  - sane_lists
   - toc:
       permalink: true
       # The anchors that GitHub makes.
