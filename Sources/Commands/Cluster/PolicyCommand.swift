@@ -11,8 +11,9 @@ struct PolicyCommand: ParsableCommand {
         abstract:
             "List, create, change and delete storage policies, which set replicas, erasure coding, compression and device class.",
         discussion: """
-            A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. Only an \
-            empty policy can be deleted; --deprecated stops new containers from using one.
+            A container gets its policy at creation, from X-Storage-Policy or the default. To convert it to another, \
+            use `ringfort bucket set --storage-policy`. Only an empty policy can be deleted; --deprecated \
+            stops new containers from using one.
 
             Examples:
               ringfort policy list --data ./data
