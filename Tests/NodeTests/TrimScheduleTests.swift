@@ -29,6 +29,11 @@ struct TrimScheduleTests {
         #expect(trims(cores: 2, growthPerCheck: 1 << 20, trimMilliseconds: 200) == [60, 265])
     }
 
+    @Test func aLightLoadDelaysATrimOnlyByTheLastOnesRest() {
+        #expect(trims(cores: 0.3, growthPerCheck: 5 << 20).prefix(3) == [5, 10, 15])
+        #expect(trims(cores: 0.3, growthPerCheck: 5 << 20, trimMilliseconds: 18).prefix(3) == [5, 25, 45])
+    }
+
     @Test func anIdleNodeTrimsAsSoonAsThereIsEnough() {
         #expect(trims(cores: 0.01, growthPerCheck: 1 << 20).prefix(3) == [5, 30, 55])
     }

@@ -8,6 +8,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/fsuid.h>
@@ -66,14 +67,35 @@ ssize_t kernel_finish_read(unsigned long queue) {
     return count < 0 ? -errno : (ssize_t)event.res;
 }
 
+static int kept_free_bytes, arena_count;
+
 void kernel_keep_memory(int largest_pooled, int kept_free, int arenas) {
+    kept_free_bytes = kept_free;
+    arena_count = arenas;
     mallopt(M_MMAP_THRESHOLD, largest_pooled);
     mallopt(M_TRIM_THRESHOLD, kept_free);
     mallopt(M_TOP_PAD, 1 << 20);
     mallopt(M_ARENA_MAX, arenas);
 }
 
-void kernel_give_back_memory(void) { malloc_trim(0); }
+// Freeing 64 KiB makes glibc shrink the calling thread's arena, if its free end exceeds M_TRIM_THRESHOLD.
+static void *shrink_arena(void *unused) {
+    void *volatile block = malloc(64 << 10);
+    free(block);
+    return unused;
+}
+
+void kernel_give_back_memory(void) {
+    malloc_trim(0);
+    if (arena_count == 0) return;
+    // malloc_trim leaves the free ends of all arenas but the first. New threads are given the arenas in turn.
+    mallopt(M_TRIM_THRESHOLD, 0);
+    for (int index = 0; index < arena_count; index++) {
+        pthread_t thread;
+        if (pthread_create(&thread, NULL, shrink_arena, NULL) == 0) pthread_join(thread, NULL);
+    }
+    mallopt(M_TRIM_THRESHOLD, kept_free_bytes);
+}
 
 size_t kernel_allocated_bytes(void) {
     struct mallinfo2 info = mallinfo2();

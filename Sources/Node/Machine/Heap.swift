@@ -63,14 +63,19 @@ final class Heap: Sendable {
 struct TrimSchedule {
     static let checkSeconds: UInt64 = 5
     private static let busyInterval: UInt64 = 60_000_000_000
-    /// On a busy node, the time between two trims is at least this multiple of what the first one took.
+    /// Unless the node is idle, the time between two trims is at least this multiple of what the first one took.
     private static let restFactor: UInt64 = 1000
+    /// A process that was stopped during a trim would otherwise rest for hours.
+    private static let maxRest: UInt64 = 600_000_000_000
     /// Idle means that the processor time is less than one part in so many of the elapsed time.
     private static let idleShare: UInt64 = 10
+    /// From one part in so many on, the node is busy.
+    private static let busyShare: UInt64 = 2
     private static let minimumGrowthBytes = 4 << 20
 
     private var lastCheck: (time: UInt64, cpuTime: UInt64)
     private var nextWhileBusy: UInt64
+    private var restEnd: UInt64 = 0
     /// The fewest kept bytes since the last trim. Gaps smaller than a page cannot be returned.
     private var leastKept: Int?
 
@@ -83,9 +88,10 @@ struct TrimSchedule {
     ///   - cpuTime: of the process, since its start.
     ///   - kept: the freed bytes that are resident. It is measured only if a trim is allowed.
     mutating func isDue(now: UInt64, cpuTime: UInt64, kept: @autoclosure () -> Int) -> Bool {
-        let isIdle = (cpuTime - lastCheck.cpuTime) * Self.idleShare < now - lastCheck.time
+        let (used, elapsed) = (cpuTime - lastCheck.cpuTime, now - lastCheck.time)
         lastCheck = (now, cpuTime)
-        guard isIdle || now >= nextWhileBusy else { return false }
+        let (isIdle, isBusy) = (used * Self.idleShare < elapsed, used * Self.busyShare >= elapsed)
+        guard isIdle || now >= (isBusy ? max(restEnd, nextWhileBusy) : restEnd) else { return false }
         nextWhileBusy = max(nextWhileBusy, now + Self.busyInterval)
         let kept = kept()
         guard let least = leastKept else { return true }
@@ -95,6 +101,6 @@ struct TrimSchedule {
 
     mutating func noteTrim(from start: UInt64, to end: UInt64, kept: Int) {
         leastKept = kept
-        nextWhileBusy = max(nextWhileBusy, end + (end - start) * Self.restFactor)
+        restEnd = end + min((end - start) * Self.restFactor, Self.maxRest)
     }
 }

@@ -39,7 +39,7 @@ ssize_t kernel_finish_read(unsigned long queue);
 /// of a pool, and to have at most `arenas` pools (mallopt).
 void kernel_keep_memory(int largest_pooled, int kept_free, int arenas);
 
-/// Returns free memory of all pools to the system (malloc_trim).
+/// Returns free memory of all pools to the system (malloc_trim), also what `kernel_keep_memory` lets them keep.
 void kernel_give_back_memory(void);
 
 /// The bytes that the allocator has handed out, in its pools and in mappings of their own (mallinfo2). It locks each pool in turn.
