@@ -190,7 +190,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             ClientBootstrap(group: eventLoop)
                 .connectTimeout(peer.limits.connectTimeout)
                 .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .channelOption(.maxMessagesPerRead, value: 4)
+                .channelOption(.maxMessagesPerRead, value: WireLimits.messagesPerRead)
                 .channelOption(.recvAllocator, value: WireLimits.recvAllocator)
                 .channelOption(.writeBufferWaterMark, value: WireLimits.waterMark)
                 .channelInitializer { channel in

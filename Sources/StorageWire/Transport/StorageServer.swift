@@ -43,7 +43,7 @@ package final class StorageServer: Sendable {
                 .serverChannelOption(.backlog, value: 1024)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .childChannelOption(.maxMessagesPerRead, value: 4)
+                .childChannelOption(.maxMessagesPerRead, value: WireLimits.messagesPerRead)
                 .childChannelOption(.recvAllocator, value: WireLimits.recvAllocator)
                 .childChannelOption(.writeBufferWaterMark, value: WireLimits.waterMark)
                 .childChannelInitializer { channel in

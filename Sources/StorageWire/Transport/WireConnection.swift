@@ -199,6 +199,14 @@ final class WireConnection: ChannelInboundHandler {
         }
     }
 
+    /// The channel keeps a buffer for each message per read, and none ever shrinks. Lowering that number drops them.
+    private func shrinkReceiveBuffers() {
+        for messages in [1, WireLimits.messagesPerRead] {
+            // Only a closed channel refuses.
+            try? context?.channel.syncOptions?.setOption(.maxMessagesPerRead, value: messages)
+        }
+    }
+
     private func pauseReading() {
         isPaused = true
         setAutoRead(false)
@@ -281,6 +289,7 @@ final class WireConnection: ChannelInboundHandler {
     private func watch() {
         timer?.cancel()
         timer = after(limits.pingInterval) { connection in
+            connection.shrinkReceiveBuffers()
             connection.checkSilence()
             if connection.reason == nil { connection.watch() }
         }

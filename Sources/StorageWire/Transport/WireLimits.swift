@@ -51,6 +51,7 @@ package struct WireLimits: Sendable {
     static let highWater = 4 << 20
     static let smallestRead = 4 << 10
     static let largestRead = 256 << 10
+    static let messagesPerRead: UInt = 4
     /// Reads straight into large frames that may follow one read of the channel.
     static let directReads = 4
 }
