@@ -223,7 +223,7 @@ package final class ContainerFactsCache: Sendable {
 
     private let state = Mutex(State())
     /// What each event loop has used. An entry counts only during its lease, which ends when `state` drops it.
-    private let recent = PerLoop<[PathHash: ContainerFacts]> { [:] }
+    private let recent = PerLoop { ExpiringEntries<ContainerFacts>(capacity: ContainerFactsCache.maxEntriesPerLoop) }
 
     /// The look-ups that are under way.
     let lookups = SharedLookups()
@@ -236,13 +236,11 @@ package final class ContainerFactsCache: Sendable {
     package init() {}
 
     package func facts(of container: PathHash, now: NIODeadline) -> ContainerFacts? {
-        if let facts = recent.withValue({ $0[container] }), facts.isLeased(at: now) { return facts }
-        let facts = state.withLock { $0.entries.value(for: container, at: now) }
-        if facts?.isOutdated.load(ordering: .relaxed) == true { return nil }
-        recent.withValue { recent in
-            if recent.count >= Self.maxEntriesPerLoop { recent.removeAll(keepingCapacity: true) }
-            recent[container] = facts
-        }
+        if let facts = recent.withValue({ $0.value(for: container, at: now) }), facts.isLeased(at: now) { return facts }
+        guard let facts = state.withLock({ $0.entries.value(for: container, at: now) }),
+            !facts.isOutdated.load(ordering: .relaxed)
+        else { return nil }
+        recent.withValue { $0.insert(facts, for: container, at: now, until: now + Self.lifetime) }
         return facts
     }
 

@@ -16,6 +16,23 @@ struct ContainerFactsCacheTests {
         #expect(all.indices.filter { !all[$0].isLeased(at: now) } == dropped)
     }
 
+    @Test func aContainerThatIsNoLongerUsedIsFreed() {
+        let cache = ContainerFactsCache()
+        weak var first: ContainerFacts?
+        func use(_ number: UInt64) {
+            let now = NIODeadline.uptimeNanoseconds(5) + .seconds(10 * Int64(number))
+            let head = TableHead(account: [97], container: [99], policy: 0, created: .never, put: .never)
+            let facts = ContainerFacts(of: PathHash(high: number, low: number), head: head)
+            cache.insert(facts, generation: cache.generation, now: now)
+            #expect(cache.facts(of: facts.hash, now: now) === facts)
+            if number == 0 { first = facts }
+        }
+        use(0)
+        #expect(first != nil)
+        use(1)
+        withExtendedLifetime(cache) { #expect(first == nil) }
+    }
+
     @Test func aLoopsCopyEndsWithTheSharedEntry() {
         let (cache, hash, now) = (ContainerFactsCache(), PathHash(high: 1, low: 2), NIODeadline.uptimeNanoseconds(5))
         func insertAndRead() {
