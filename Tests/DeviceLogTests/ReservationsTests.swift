@@ -111,6 +111,19 @@ struct ReservationsTests {
         #expect(Self.isStored(log.perform(Self.put(7))))
     }
 
+    @Test func aReleaseIsRememberedForFiveMinutesAtLeastButNotForEver() {
+        let minute: UInt64 = 6_000_000
+        var reservations = Reservations()
+        for time in 1...6 as ClosedRange<UInt64> { reservations.release(key(1), for: time * minute) }
+        for time in 7...12 as ClosedRange<UInt64> {
+            reservations.release(key(1), for: time * minute)
+            let late = (time - 5) * minute
+            #expect(reservations.add(key(1), for: late, newest: 0) == .superseded(newest: late))
+        }
+        reservations.release(key(1), for: 13 * minute)
+        #expect(reservations.add(key(1), for: minute, newest: 0) == .missing)
+    }
+
     /// It may arrive twice, or after its end: others would wait for nobody.
     @Test func whatIsOverIsNotReservedAgain() throws {
         let log = try Self.log()

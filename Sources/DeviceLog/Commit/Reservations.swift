@@ -1,3 +1,4 @@
+internal import Daemon
 internal import Ring
 
 /// Objects that conditional writes have to themselves for a moment: nothing else is written to them.
@@ -18,14 +19,18 @@ struct Reservations {
 
     /// Those that are over: whoever asks for one again, or only now, over a connection that was replaced, has nobody who would let go of it.
     private var released: Set<AwaitedWrite> = []
-    /// Those of before, until there are as many new ones.
+    /// Those of before, until the new ones are as many or span `releaseSpan`.
     private var olderReleased: Set<AwaitedWrite> = []
+    /// The timestamp of the first of `released`.
+    private var releasedSince: UInt64 = 0
 
     /// Of the batch that is being made.
     private var fulfilled: [(ObjectKey, UInt64)] = []
 
     private static let most = 10_000
     private static let maxFloorsPerObject = 16
+    /// In ticks. No request is under way for nearly so long.
+    private static let releaseSpan = 300 * WallClock.ticksPerSecond
 
     init(abandoned: [AwaitedWrite] = []) {
         for write in abandoned { refuse(write.key, below: write.timestamp) }
@@ -102,7 +107,9 @@ struct Reservations {
     /// The write will not come, and was sent to nobody.
     mutating func release(_ key: ObjectKey, for timestamp: UInt64) {
         if holds(key, for: timestamp) { end(key) }
-        if released.count >= Self.most { (olderReleased, released) = (released, []) }
+        let isSpanOver = timestamp > releasedSince && timestamp - releasedSince > Self.releaseSpan
+        if released.count >= Self.most || isSpanOver { (olderReleased, released) = (released, []) }
+        if released.isEmpty { releasedSince = timestamp }
         released.insert(AwaitedWrite(key: key, timestamp: timestamp))
     }
 
