@@ -13,6 +13,9 @@ struct ChangeJournal<Key: Hashable & Sendable>: Sendable {
     private var start: UInt64 = 0
     private var lastChanges: [Key: UInt64] = [:]
 
+    /// About how much memory it takes.
+    var byteCount: Int { lastChanges.capacity * MemoryLayout<(Key, UInt64)>.stride }
+
     mutating func note(_ key: Key) {
         if lastChanges.count >= Self.maxKeys {
             lastChanges.removeAll(keepingCapacity: true)

@@ -60,6 +60,9 @@ struct ObjectJournal: Sendable {
         chunkSize = min(max(limit / 16, 1), 1_024)
     }
 
+    /// About how much memory it takes.
+    var byteCount: Int { (fullChunks.count * chunkSize + lastChunk.capacity) * MemoryLayout<JournalEntry>.stride }
+
     /// Compaction moves records without changing their versions, which leaves no entry.
     mutating func note(_ key: ObjectKey, from old: ObjectVersion, to new: ObjectVersion) {
         guard limit > 0, old != new else { return }

@@ -25,6 +25,9 @@ struct RowJournal {
     /// The changes before this position are forgotten.
     var start: Int { position - changes.count }
 
+    /// About how much memory it takes.
+    var byteCount: Int { changes.reduce(changes.capacity * MemoryLayout<Change>.stride) { $0 + $1.name.capacity } }
+
     mutating func note(_ key: RowKey, from old: StoredRow?, to new: StoredRow) {
         guard key.table.kind != .expiry else { return }
         let change = Change(table: key.table, name: key.name, old: old?.share(key.name) ?? 0, new: new.share(key.name))

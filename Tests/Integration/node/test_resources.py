@@ -30,6 +30,7 @@ class ResourceTests(unittest.TestCase):
     def test_the_caches_are_a_part_of_the_allocated_memory(self):
         self.assertGreaterEqual(self.metric('ringfort_memory_cached_bytes{cache="recent_log"}'), 2 * MIB)
         self.assertGreaterEqual(self.metric('ringfort_memory_cached_bytes{cache="index_blocks"}'), 0)
+        self.assertGreater(self.metric('ringfort_memory_cached_bytes{cache="journals"}'), 200 * 40)
         self.assertGreater(self.metric("ringfort_memory_allocated_bytes"), self.metric("ringfort_memory_cached_bytes"))
         self.assertLess(self.metric("ringfort_memory_kept_bytes"), self.metric("process_resident_memory_bytes"))
 
