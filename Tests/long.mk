@@ -1,5 +1,5 @@
 # Long and random checks, which `make test-all` runs. See Documentation/design/testing.md.
-.PHONY: debug-simulator races torture soak simulate-cloud planted planted-cloud upgrade same-responses layers
+.PHONY: debug-simulator races torture soak soak-single simulate-cloud planted planted-cloud upgrade same-responses layers
 .PHONY: build-arm64-tests test-arm64
 
 # For the test that compares the simulator's debug build with its release build.
@@ -23,6 +23,10 @@ SOAK_SECONDS ?= 3600
 soak: release
 	scripts/install-dependencies test
 	cd Tests/Integration && ../../.venv/bin/python -m harness.soak --seconds $(SOAK_SECONDS) $(ARGS)
+
+# The same on one disk with one copy.
+soak-single:
+	$(MAKE) soak ARGS="--single $(ARGS)"
 
 # The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
 # `make simulate-cloud SERVICES=stacks` runs one group of tests. A simulation has one thread, so a group's halves run side by side.

@@ -7,12 +7,12 @@ from harness.remotes import ONCE, client
 from harness.ringfort import ringfort
 
 
-def link(site, other, *options, ports=None, check=True):
-    """Links two nodes. `ports` are those at which `other` and `site` are reached."""
+def link(site, other, *options, ports=None, hosts=("127.0.0.1", "127.0.0.1"), check=True):
+    """Links two nodes. `ports` and `hosts` are those at which `other` and `site` are reached."""
     there, here = ports or (other.port, site.port)
     path = site.data.parent / "site-token"
     path.write_text(ringfort("site", "token", "--data", other.data).stdout)
-    urls = (f"http://127.0.0.1:{there}", "--own-url", f"http://127.0.0.1:{here}")
+    urls = (f"http://{hosts[0]}:{there}", "--own-url", f"http://{hosts[1]}:{here}")
     return ringfort(
         "site", "link", *urls, "--token-file", path, *options, "--data", site.data, check=check, timeout=120
     )

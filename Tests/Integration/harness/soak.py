@@ -1,10 +1,11 @@
-"""Three nodes and a second site with all features in use, under the faults of `torture`. It needs root.
+"""Three nodes, or one disk, with all features in use under the faults of `torture`. It needs root.
 
     python -m harness.soak --seconds 3600 --seed 7
+    python -m harness.soak --single
 
 Every read is checked, and memory, open files, threads and used space have to level off. A restart would hide a leak,
-so the seed picks one node that is never restarted, and a second whose disk is never wiped. Each fault happens at least
-once, however short the run. The exit status is 1 if there was a violation.
+so one node is not restarted until the last sample. Each fault happens at least once, however short the run. The exit
+status is 1 if there was a violation.
 """
 
 import argparse
@@ -18,10 +19,10 @@ import sys
 import threading
 import time
 
-from harness import isolation, levelling, soak_cloud, soak_rounds, torture_faults
+from harness import isolation, levelling, soak_cloud, soak_history, soak_rounds, torture_faults
 from harness import ringfort as program
-from harness.soak_cluster import FAILOVER_SECONDS, SoakCluster, repeat
-from harness.soak_objects import S3Worker, TideWorker, make_buckets
+from harness.soak_cluster import FAILOVER_SECONDS, CloudCluster, SingleStore, repeat
+from harness.soak_objects import BUCKETS, S3Worker, TideWorker, make_buckets
 from harness.soak_samples import Sampler
 from harness.torture import Run
 from harness.torture_load import CONTAINERS, Worker
@@ -30,7 +31,8 @@ from harness.waiting import eventually
 # `power` would restart every node, so it comes once, after the last sample. `grow` would add a node.
 FAULTS = [name for name in torture_faults.names() if name not in ("power", "grow")]
 WORKER_FEATURES = ("Swift", "S3", "multipart uploads", "copies", "SSE-S3", "SSE-KMS", "transitions")
-NODE_FEATURES = ("shared bodies", "erasure coding", "compression", "sharded listings")
+# Of each worker. A copy stays in its bucket only with a multiple of their number.
+KEYS = 6 * len(BUCKETS)
 
 
 class CutSite(torture_faults.Cut):
@@ -38,6 +40,20 @@ class CutSite(torture_faults.Cut):
 
     def victims(self, run):
         return [run.cluster.site]
+
+
+class CutLink(torture_faults.Cut):
+    name = "cut-link"
+
+    def victims(self, run):
+        return run.cluster.linked
+
+
+class FailLink(torture_faults.Fail):
+    name = "fail-link"
+
+    def victims(self, run):
+        return [node for node in run.cluster.linked if node.may_restart]
 
 
 class SwiftWorker(Worker):
@@ -53,24 +69,29 @@ class SwiftWorker(Worker):
 
 
 class Soak(Run):
-    cluster_kind = SoakCluster
+    """What both forms share. `survivor` is the member that is not restarted."""
 
-    def __init__(self, seconds, seed, faults=FAULTS):
+    nodes, fault_names, round_kinds = 0, (), (*soak_rounds.KINDS, *soak_history.KINDS)
+    # Those that `observe` notes.
+    node_features = ("shared bodies", "compression")
+
+    def __init__(self, seconds, seed, faults):
         self.cleanups, self.uses = contextlib.ExitStack(), collections.defaultdict(list)
         self.is_disturbed, self.is_recovered = threading.Event(), threading.Event()
-        super().__init__(seconds, seed, faults, nodes=3, threads=2, keys=42, pace=0.1, agree_seconds=300)
-        self.faults.append(CutSite(self.say))
-        site = self.cluster.site = self.add_member()
-        self.survivor, keeper, _ = self.random.sample(self.cluster.members, 3)
-        for node in self.survivor, site:
-            node.may_restart = node.may_wipe = False
-        keeper.may_wipe = False
-        self.rounds = [kind(self) for kind in (*soak_rounds.KINDS, *soak_cloud.KINDS)]
-        self.features = [*WORKER_FEATURES, *NODE_FEATURES, *(rounds.feature for rounds in self.rounds)]
+        super().__init__(seconds, seed, faults, nodes=self.nodes, threads=2, keys=KEYS, pace=0.1, agree_seconds=300)
+        self.faults += [kind(self.say) for kind in (CutSite, CutLink, FailLink)]
+        site, east, west = (self.add_member() for _ in range(3))
+        self.cluster.site, self.cluster.linked = site, (east, west)
+        self.survivor, *others = self.random.sample(self.cluster.members, self.nodes)
+        for node in self.survivor, site, east:
+            node.may_restart = False
+        for node in self.survivor, site, east, west, *others[:1]:
+            node.may_wipe = False
+        self.rounds = [kind(self) for kind in self.round_kinds]
+        self.features = [*WORKER_FEATURES, *self.node_features, *(rounds.feature for rounds in self.rounds)]
         self.is_judged = seconds >= levelling.MIN_SECONDS
         self.sampler = Sampler(10 if self.is_judged else 2, self.scratch / "samples.tsv")
         self.sampler.nodes = self.cluster.made
-        self.moved_rows = {}
 
     def make_workers(self, threads, keys, pace):
         shared = (self.cluster, self.tally, self.seed, pace)
@@ -103,7 +124,7 @@ class Soak(Run):
         for container in *CONTAINERS, TideWorker.CONTAINER:
             self.cluster.make_container(container)
         make_buckets(self.cluster)
-        self.say("the cloud and the second site run")
+        self.say("all sites run")
         for thread in *self.cluster.workers, *self.rounds:
             thread.start()
 
@@ -122,36 +143,27 @@ class Soak(Run):
     def observe(self):
         """Notes the features that no response shows."""
         node = self.survivor
-        if node.metric("ringfort_device_compression_saved_bytes"):
+        if node.metrics()("ringfort_device_compression_saved_bytes"):
             self.did("compression")
         with contextlib.suppress(FileNotFoundError):
             if any(path.is_file() and path.stat().st_nlink > 1 for path in (node.device / "blobs").rglob("*")):
                 self.did("shared bodies")
-        for member in self.cluster.members:
-            rows = member.metric('ringfort_worker_done_total{worker="sharder"')
-            if rows > self.moved_rows.get(member.process.pid, 0):
-                self.did("sharded listings")
-            self.moved_rows[member.process.pid] = rows
-        keys = [key for worker in self.cluster.workers for key in worker.own if key.container == "coded"]
-        key = max(keys, key=lambda key: key.operations[key.acknowledged].size)
-        with contextlib.suppress(AssertionError):
-            if self.cluster.where(f"AUTH_admin/coded/{key.name}").get("fragments"):
-                self.did("erasure coding")
 
     def soak(self):
-        # The site would keep each deleted image for as long as the copies of the database, which is for days.
-        self.survivor.run("settings", "set", "cloud.backup-images", "no")
         self.say("every feature is in use; the faults begin")
         self.began = time.monotonic()
         self.is_disturbed.set()
         self.sampler.start()
-        for fault in self.random.sample(self.faults, len(self.faults)):
-            fault.happen(self)
-            self.rest(seconds=3)
         self.disturb(self.began + self.seconds)
         self.elapsed = time.monotonic() - self.began
         self.sampler.ending.set()
         self.sampler.join()
+
+    def disturb(self, end):
+        for fault in self.random.sample(self.faults, len(self.faults)):
+            fault.happen(self)
+            self.rest(seconds=3)
+        super().disturb(end)
 
     def rest(self, seconds=None):
         """Some pauses are long enough for a database's failover, and for the operations that wait for it."""
@@ -173,7 +185,7 @@ class Soak(Run):
             rounds.ending.set()
         torture_faults.Power(self.say).happen(self)
         self.calm()
-        eventually(self.cluster.has_three_control_nodes, "the cloud recovers", 300, pause=3)
+        eventually(self.cluster.is_recovered, "the cluster recovers", 300, pause=3)
         self.is_recovered.set()
         for rounds in self.rounds:
             rounds.join()
@@ -209,6 +221,52 @@ class Soak(Run):
         super().remove(keep)
 
 
+class CloudSoak(Soak):
+    """Three control nodes. The seed picks the survivor, and a second node whose disk is never wiped."""
+
+    cluster_kind, nodes, fault_names = CloudCluster, 3, FAULTS
+    round_kinds = (*Soak.round_kinds, *soak_cloud.KINDS)
+    node_features = (*Soak.node_features, "erasure coding", "sharded listings")
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.moved_rows = {}
+
+    def observe(self):
+        super().observe()
+        for member in self.cluster.members:
+            rows = member.metrics()('ringfort_worker_done_total{worker="sharder"')
+            if rows > self.moved_rows.get(member.process.pid, 0):
+                self.did("sharded listings")
+            self.moved_rows[member.process.pid] = rows
+        keys = [key for worker in self.cluster.workers for key in worker.own if key.container == "coded"]
+        key = max(keys, key=lambda key: key.operations[key.acknowledged].size)
+        with contextlib.suppress(AssertionError):
+            if self.cluster.where(f"AUTH_admin/coded/{key.name}").get("fragments"):
+                self.did("erasure coding")
+
+    def soak(self):
+        # The site would keep each deleted image for as long as the copies of the database, which is for days.
+        self.survivor.run("settings", "set", "cloud.backup-images", "no")
+        super().soak()
+
+
+class SingleSoak(Soak):
+    """One disk with one copy. The faults that restart its node come after the last sample, for a sixth of the time."""
+
+    # Nothing could repair a wiped disk or a flipped byte.
+    cluster_kind, nodes, fault_names = SingleStore, 1, [name for name in FAULTS if name not in ("wipe", "flip")]
+
+    def soak(self):
+        all_faults = self.faults
+        self.faults = [fault for fault in all_faults if fault.victims(self)]
+        super().soak()
+        self.faults, self.survivor.may_restart = all_faults, True
+        self.say("the samples are complete; the restarts begin")
+        self.disturb(time.monotonic() + self.seconds / 6)
+        self.survivor.may_restart = False
+
+
 def isolate():
     isolation.enter()
     # etcd and PostgreSQL have mount namespaces below this one. Unless an unmount reaches them, a failed disk stays so.
@@ -222,10 +280,13 @@ def main():
     seed = os.environ.get("RINGFORT_TEST_SEED") or random.randrange(1 << 32)
     parser.add_argument("--seconds", type=int, default=3600, help="how long faults happen (3600)")
     parser.add_argument("--seed", type=int, default=seed, help="of an earlier run")
-    parser.add_argument("--faults", default=",".join(FAULTS), help="some of %(default)s")
+    parser.add_argument("--faults", help=f"some of {','.join(FAULTS)}")
+    parser.add_argument("--single", action="store_true", help="one disk with one copy, without the cloud's services")
     arguments = parser.parse_args()
-    if unknown := set(arguments.faults.split(",")) - set(FAULTS):
-        parser.error(f"no such faults: {', '.join(sorted(unknown))}")
+    kind = SingleSoak if arguments.single else CloudSoak
+    faults = arguments.faults.split(",") if arguments.faults else kind.fault_names
+    if unknown := set(faults) - set(kind.fault_names):
+        parser.error(f"no such faults in this form: {', '.join(sorted(unknown))}")
     if arguments.seconds < 1:
         parser.error("--seconds must be at least 1")
     if os.geteuid() != 0:
@@ -234,7 +295,7 @@ def main():
     # A node that joins the cloud waits for its copy of the database.
     program.START_SECONDS = 240
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))
-    soak = Soak(arguments.seconds, arguments.seed, arguments.faults.split(","))
+    soak = kind(arguments.seconds, arguments.seed, faults)
     try:
         soak.go()
     except Exception as error:

@@ -7,6 +7,7 @@ import http.client
 import json
 import random
 import subprocess
+import time
 
 from harness.compute_api import HOST, ComputeAPI
 from harness.ringfort import call
@@ -19,6 +20,8 @@ from harness.volume_export import Export
 UNREACHABLE = (Unavailable, OSError, http.client.HTTPException)
 # The helpers for the APIs assert that a request or an operation has succeeded.
 FAILURES = (*UNREACHABLE, AssertionError, subprocess.SubprocessError)
+# A token lasts for an hour, and the nodes remember each one for a week after that.
+TOKEN_SECONDS = 300
 # The path of each list, and the key of its items, in the order in which they can be deleted.
 LISTS = (
     ("/orchestration/v1/{project}/stacks", "stacks"),
@@ -48,6 +51,12 @@ class PatientAPI(ComputeAPI):
         assert response.status == 201, response
         self.token = response.headers["X-Subject-Token"]
         self.project = json.loads(response.body)["token"]["project"]["id"]
+        self.signed_in = time.monotonic()
+
+    def renew(self):
+        if time.monotonic() > self.signed_in + TOKEN_SECONDS:
+            self.sign_in()
+        return self
 
     def call(self, method, path, body, headers):
         def attempt():
@@ -114,7 +123,8 @@ class CloudRounds(Rounds):
     pause_seconds = 15
 
     def prepare(self):
-        self.api = PatientAPI(self.cluster).new_project(type(self).__name__)
+        self.admin = PatientAPI(self.cluster)
+        self.api = self.admin.new_project(type(self).__name__)
 
     def sweep(self):
         left = []
@@ -140,8 +150,7 @@ class CloudRounds(Rounds):
                     name = f"{item['stack_name']}/" if key == "stacks" else ""
                     self.api.send("DELETE", f"{path.partition('?')[0]}/{name}{item['id']}")
                 return items
-        # A token lasts for an hour.
-        self.api.sign_in()
+        self.api.renew()
         return []
 
     def image(self, contents):
@@ -212,7 +221,7 @@ class ServerRounds(CloudRounds):
         volume = api.new_item("volume", size=1, imageRef=image)
         disk = {"source_type": "volume", "destination_type": "volume", "uuid": volume}
         server = api.boot(image, name=name, networks=[{"uuid": api.network()}], block_device_mapping_v2=[disk])
-        admin = PatientAPI(self.cluster)
+        admin = self.admin.renew()
         before = admin.server(server)[HOST]
         assert admin.do(server, "os-migrateLive", host=None, block_migration="auto")[HOST] != before
         api.do(server, "reboot", type="HARD")

@@ -4,16 +4,12 @@ import hashlib
 import urllib.parse
 from xml.etree import ElementTree
 
-import botocore.auth
-import botocore.awsrequest
-import botocore.credentials
-
 from harness.s3 import Bucket
-from harness.soak_cluster import KMS_KEY, SHARD_ROWS
+from harness.soak_cluster import CONVERTED, KMS_KEY, SHARD_ROWS
 from harness.torture_load import Operation, Worker, content
 from harness.uploads import PART
 
-BUCKETS = ["plain", "coded", "compressed", "encrypted", "kms", "versioned", "tiered"]
+BUCKETS = ["plain", "coded", "compressed", "encrypted", "kms", "versioned", "tiered", CONVERTED]
 ENCRYPTION = {
     "encrypted": {"SSEAlgorithm": "AES256"},
     "kms": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": KMS_KEY},
@@ -135,10 +131,7 @@ class S3Worker(Worker):
             self.did("transitions")
 
     def authorize(self, node, method, path, body, headers):
-        request = botocore.awsrequest.AWSRequest(method, f"http://{node.host}:{node.port}{path}", headers, body)
-        credentials = botocore.credentials.Credentials(*self.cluster.keys)
-        botocore.auth.S3SigV4Auth(credentials, "s3", "us-east-1").add_auth(request)
-        return path, dict(request.headers)
+        return path, self.cluster.sign(node, method, path, body, headers)
 
     def etags(self, body):
         """A copy of a multipart object keeps its ETag only if it shares the body."""

@@ -81,6 +81,22 @@ class PatientS3:
 
         return lambda **arguments: repeat(lambda: attempt(arguments), (Unavailable, *BROKEN_CONNECTION))
 
+    def send(self, method, path, headers=None):
+        """A request to a member that boto3 does not know."""
+
+        def attempt():
+            node = random.choice(self.nodes())
+            signed = self.cluster.sign(node, method, path, None, headers or {})
+            try:
+                response = call(node.port, method, path, None, signed, host=node.host)
+            except (OSError, http.client.HTTPException) as error:
+                raise Unavailable(f"{method} {path}: {error!r}") from None
+            if response.status >= 500:
+                raise Unavailable(f"{method} {path}: {response.status} {response.body[:300]}")
+            return response
+
+        return repeat(attempt, Unavailable)
+
 
 class Rounds(threading.Thread):
     """The first round comes before any fault, and the last after all of them."""
@@ -253,6 +269,47 @@ class ReplicationRounds(Rounds):
         empty(self.copy)
 
 
+class LinkRounds(Rounds):
+    """A new bucket, which is written at both linked sites and read at the other one."""
+
+    feature = "site link"
+    pause_seconds = 10
+
+    def prepare(self):
+        self.sites = [PatientS3(self.cluster, lambda node=node: [node]) for node in self.cluster.linked]
+
+    def round(self, name):
+        here, there = (Bucket(site, name) for site in self.random.sample(self.sites, 2))
+        created = error_code(here.create_bucket)
+        assert created in (None, "BucketAlreadyOwnedByYou"), created
+        for source, copy in (here, there), (there, here):
+            bodies = [self.body() for _ in range(3)]
+            versions = [{"Key": "key", "VersionId": source.put_object(Key="key", Body=b)["VersionId"]} for b in bodies]
+            for version, body in zip(versions, bodies, strict=True):
+                self.wait_for(copy, version, True)
+                expect(copy.get_object(**version)["Body"], body, f"the other site's {version}")
+            copy.delete_object(**versions[0])
+            self.wait_for(source, versions[0], False)
+
+    @staticmethod
+    def wait_for(bucket, version, exists):
+        what = f"{version} {'arrives' if exists else 'is deleted'} at the other site"
+        within_deadline(lambda: (error_code(bucket.head_object, **version) is None) == exists, what)
+
+    def sweep(self):
+        """A bucket comes back if the other site has versions of it, so each is emptied at both first."""
+
+        def is_empty():
+            buckets = [Bucket(site, row["Name"]) for site in self.sites for row in site.list_buckets()["Buckets"]]
+            for bucket in buckets:
+                error_code(empty, bucket=bucket)
+            for bucket in buckets:
+                error_code(bucket.delete_bucket)
+            return not buckets
+
+        within_deadline(is_empty, "the linked sites have no buckets")
+
+
 class NotificationRounds(Rounds):
     feature = "notifications"
 
@@ -297,4 +354,4 @@ class AuditRounds(Rounds):
         within_deadline(is_recorded, f"the requests for {name} are in the audit log")
 
 
-KINDS = (LockRounds, ExpiryRounds, ReplicationRounds, NotificationRounds, AuditRounds)
+KINDS = (LockRounds, ExpiryRounds, ReplicationRounds, LinkRounds, NotificationRounds, AuditRounds)

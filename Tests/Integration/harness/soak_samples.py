@@ -8,7 +8,7 @@ import pathlib
 import re
 import threading
 import time
-from typing import Any
+from collections.abc import Callable
 
 from harness import levelling
 
@@ -18,27 +18,34 @@ SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk,
 SLACK["data, MiB"] = SLACK["disk, MiB"]
 # Resident and allocated memory, each without the caches. Growth of the second is a leak.
 SLACK["uncached, MiB"], SLACK["allocated, MiB"] = 0, 4
-# They show where the memory is, and are not judged.
-SHOWN = ("kept, MiB", "cached, MiB")
+# They show where the memory and the space are, and are not judged.
+SHOWN = ("kept, MiB", "cached, MiB", "mapped, MiB", "log, MiB", "blobs, MiB")
 RESET_BY_RESTART = ("memory, MiB", "uncached, MiB", "allocated, MiB", "open files", "threads")
 
 
+def status_of(process, field):
+    return int(re.search(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{process.process.pid}/status").read_text())[1])
+
+
 def of_process(process):
-    folder = pathlib.Path(f"/proc/{process.process.pid}")
-    threads = int(re.search(r"Threads:\s*(\d+)", (folder / "status").read_text())[1])
-    return {"memory, MiB": process.resident_mib(), "open files": len(os.listdir(folder / "fd")), "threads": threads}
+    return {
+        "memory, MiB": status_of(process, "VmRSS") / 1024,
+        "open files": len(os.listdir(f"/proc/{process.process.pid}/fd")),
+        "threads": status_of(process, "Threads"),
+    }
 
 
-def node_files_mib(node):
-    """The data directory without the disk, and without PostgreSQL and etcd, whose logs fill up over many hours."""
-    blocks = 0
-    for folder, folders, files in os.walk(node.data):
-        if folder == str(node.data):
-            folders[:] = set(folders) - {"devices", "control"}
+def files_mib(top, without=()):
+    """`without` names folders directly below `top`. A file with several names counts once."""
+    blocks = {}
+    for folder, folders, files in os.walk(top):
+        if folder == str(top):
+            folders[:] = set(folders) - set(without)
         for name in files:
             with contextlib.suppress(FileNotFoundError):
-                blocks += os.lstat(os.path.join(folder, name)).st_blocks
-    return blocks / 2048
+                facts = os.lstat(os.path.join(folder, name))
+                blocks[facts.st_ino] = facts.st_blocks
+    return sum(blocks.values()) / 2048
 
 
 def own_processes(node):
@@ -50,10 +57,10 @@ def own_processes(node):
     return count
 
 
-def memory_of(node: Any) -> dict[str, float]:
-    resident = node.metric("process_resident_memory_bytes") / 2**20
+def memory_of(metric: Callable[[str], float]) -> dict[str, float]:
+    resident = metric("process_resident_memory_bytes") / 2**20
     allocated, kept, cached = (
-        node.metric(f"ringfort_memory_{kind}_bytes") / 2**20 for kind in ("allocated", "kept", "cached")
+        metric(f"ringfort_memory_{kind}_bytes") / 2**20 for kind in ("allocated", "kept", "cached")
     )
     return {
         "uncached, MiB": resident - cached,
@@ -64,15 +71,20 @@ def memory_of(node: Any) -> dict[str, float]:
 
 
 def of_node(node):
-    garbage, disk = int(node.metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
+    metric = node.metrics()
+    garbage, disk = int(metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
     used = (disk.f_blocks - disk.f_bfree) * disk.f_frsize
     return {
         **of_process(node),
-        **memory_of(node),
+        **memory_of(metric),
+        "mapped, MiB": status_of(node, "RssFile") / 1024,
         "processes": own_processes(node),
         "disk, MiB": used >> 20,
         "data, MiB": (used - garbage) >> 20,
-        "node files, MiB": node_files_mib(node),
+        "log, MiB": files_mib(node.device / "log"),
+        "blobs, MiB": files_mib(node.device / "blobs"),
+        # The logs of PostgreSQL and etcd fill up over many hours.
+        "node files, MiB": files_mib(node.data, without=("devices", "control")),
     }
 
 
@@ -95,17 +107,17 @@ class Sampler(threading.Thread):
                     moment = time.monotonic() - began
                     for resource, value in values.items():
                         self.series[name, resource].append((moment, value))
-                        log.write(f"{moment:.0f}\t{name}\t{resource}\t{value:.0f}\n")
+                        log.write(f"{moment:.0f}\t{name}\t{resource}\t{value:.1f}\n")
 
     def sample(self):
         """A node in a fault has no process, or a disk that is filled or unmounted."""
         for node in self.nodes:
             began = time.monotonic()
-            with contextlib.suppress(OSError, AttributeError, http.client.HTTPException):
+            with contextlib.suppress(OSError, AttributeError, TypeError, http.client.HTTPException):
                 if node.is_quiet(began) and (values := of_node(node)) and node.is_quiet(began):
                     yield node.name, values
         for name, process in self.processes.items():
-            with contextlib.suppress(OSError, AttributeError):
+            with contextlib.suppress(OSError, AttributeError, TypeError):
                 yield name, of_process(process)
 
     def reset_by(self, name, resource):
@@ -135,10 +147,10 @@ class Sampler(threading.Thread):
                 else:
                     limit, verdict = trend.limit, "TOO FEW SAMPLES" if trend.limit is None else "GROWS"
                     growing.append(f"{resource} of {name}")
-                cells = ["-" if value is None else f"{value:.0f}" for value in (*trend.medians, limit)]
+                cells = ["-" if value is None else f"{value:.1f}" for value in (*trend.medians, limit)]
                 lines.append(row(name, resource, cells, verdict))
         return lines, growing
 
 
 def row(name, resource, cells, verdict):
-    return f"{name:7}{resource:18}{''.join(f'{cell:>7}' for cell in cells)}  {verdict}".rstrip()
+    return f"{name:7}{resource:18}{''.join(f'{cell:>8}' for cell in cells)}  {verdict}".rstrip()

@@ -13,7 +13,7 @@ from harness.ringfort import BINARY, Process, call, ringfort, ringfort_json
 class Member(Process):
     """One node with one device."""
 
-    # Replicas that went apart are compared so often, in seconds.
+    # Replicas that went apart are compared so often, in seconds. None leaves the default.
     replicate_every = 1
     # Whether faults may end its process, and empty its disk.
     may_restart = may_wipe = True
@@ -36,7 +36,8 @@ class Member(Process):
     def places(self):
         return [
             *("--data", self.data, "--listen", self.host, "--port", self.port, "--storage-port", self.storage_port),
-            *("--replicate-every", self.replicate_every, *self.options),
+            *(("--replicate-every", self.replicate_every) if self.replicate_every else ()),
+            *self.options,
         ]
 
     def up(self, *options):
@@ -95,6 +96,10 @@ class TortureCluster:
             ringfort("device", "drain", "--data", first.data, name)
             self.settle()
             ringfort("device", "remove", "--data", first.data, name, "--force")
+        self.sign_in()
+
+    def sign_in(self):
+        first = self.members[0]
         text = (first.data / "credentials.env").read_text()
         key = re.search(r"ST_KEY=(\S+)", text).group(1)
         answer = self.first_call(first, key)
