@@ -12,6 +12,7 @@ import Testing
     @Test func rolesStayThoseOfTheirProject() throws {
         var confined = identity
         confined.accountOfGroups = Array("AUTH_p".utf8)
+        confined.projectDomain = Array("d1".utf8)
         confined.principals = Set(IdentityPrincipal.spellings(.group, id: "g1", name: "A/b:c", domain: ("d1", "Corp")))
         #expect(envelope.answer(try envelope.seal(IdentityAnswer(identity: confined)))?.identity == confined)
     }

@@ -26,6 +26,8 @@ package struct Identity: Sendable, Hashable {
     package var groups: [[UInt8]]
     /// The only storage account whose ACLs mean him by `groups`: roles are those of one project. `nil`: all do.
     package var accountOfGroups: [UInt8]?
+    /// The id of the domain that has the project of `accountOfGroups`.
+    package var projectDomain: [UInt8]?
     /// The pairs that `project:user`, `project:*` and `*:user` are compared with.
     package var memberships: [Membership]
     /// May act on every account of the cluster.

@@ -83,6 +83,8 @@ extension IdentityAnswer {
     private static let principalMark: UInt8 = 1
     /// The same for the chain of the credential.
     private static let credentialMark: UInt8 = 2
+    /// The same for the domain of the project.
+    private static let domainMark: UInt8 = 3
 
     /// The same for equal answers. It has the secret in the clear.
     var encoded: [UInt8] {
@@ -91,6 +93,7 @@ extension IdentityAnswer {
             var groups = identity.groups + (identity.userName.map { [[Self.nameMark] + $0] } ?? [])
             groups += identity.principals.map { [Self.principalMark] + $0.text }.sorted { $0.lexicographicallyPrecedes($1) }
             if let chain = identity.credential { groups.append([Self.credentialMark] + Array(chain.text.utf8)) }
+            if let domain = identity.projectDomain { groups.append([Self.domainMark] + domain) }
             texts = [
                 secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
                 ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(groups),
@@ -127,7 +130,7 @@ extension IdentityAnswer {
         }
         var identity = Identity(
             user: texts[1], ownedAccounts: accounts,
-            groups: groups.filter { $0.first ?? .max > Self.credentialMark },
+            groups: groups.filter { $0.first ?? .max > Self.domainMark },
             memberships: memberships,
             isResellerAdmin: texts[2][0] == 1, isService: texts[2][1] == 1,
             allowedRequests: texts.count > 8 ? rules : nil)
@@ -136,6 +139,7 @@ extension IdentityAnswer {
         identity.principals = Set(principals.compactMap { IdentityPrincipal(text: $0.dropFirst()) })
         let chain = groups.last { $0.first == Self.credentialMark }
         identity.credential = chain.map { CredentialChain(text: $0.dropFirst()) }
+        identity.projectDomain = groups.last { $0.first == Self.domainMark }.map { Array($0.dropFirst()) }
         identity.accountOfGroups = texts[7].isEmpty ? nil : texts[7]
         self.init(
             identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })

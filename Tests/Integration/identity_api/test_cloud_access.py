@@ -190,6 +190,19 @@ class AccessTests(CloudAccessTestCase):
                     is_refused = domain != "default" and (left == project["name"] or right == user["name"])
                     self.assertEqual(self.container("HEAD", account, guest), 403 if is_refused else 204, (left, right))
 
+    def test_an_account_names_the_domain_of_its_project(self):
+        def domain_of(project, token):
+            response = call(self.store.port, "HEAD", f"/v1/AUTH_{project}", headers={"X-Auth-Token": token})
+            self.assertEqual(response.status, 204)
+            return response.headers.get("X-Account-Project-Domain-Id")
+
+        for domain in ("default", self.make("domain")["id"]):
+            project = self.make("project", domain_id=domain)["id"]
+            # The user's own domain does not count.
+            self.assertEqual(domain_of(project, self.user("member", "project", project)[1]), domain)
+        reseller = self.user("ResellerAdmin", "project", self.make("project")["id"])[1]
+        self.assertIsNone(domain_of(project, reseller))
+
     def test_own_projects_are_those_with_an_effective_role(self):
         domain = self.make("domain")["id"]
         user, token = self.user("reader", "domain", domain, domain)

@@ -142,6 +142,7 @@ package final class StoreTokens: IdentityProvider {
         guard case .project(let project, let domain) = caller.scope else { return identity }
         identity.groups = caller.roles.sorted().map(bytes)
         identity.accountOfGroups = StorageAccount.name(of: project.id.utf8)
+        identity.projectDomain = bytes(domain.id)
         let user = caller.user
         identity.memberships = [.init(project: bytes(project.id), user: bytes(user.id))]
         // Names say only in the first domain who is meant.

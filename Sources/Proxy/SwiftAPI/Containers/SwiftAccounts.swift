@@ -85,6 +85,10 @@ enum SwiftAccounts {
         headers.append("X-Timestamp", bytes: SwiftTimestamp.header(created.ticks))
         headers.append("X-Put-Timestamp", bytes: SwiftTimestamp.header((state.head?.put ?? created).ticks))
         headers.append("Accept-Ranges", "bytes")
+        // OpenStack Swift stores what the project's first token said. A project never changes its domain.
+        if let domain = request.identity?.projectDomain, request.identity?.accountOfGroups == permit.account {
+            headers.append(MetadataItem("X-Account-Project-Domain-Id", String(decoding: domain, as: UTF8.self)))
+        }
         for sum in state.sums {
             let prefix = "X-Account-Storage-Policy-" + request.cluster.policyName(sum.policy) + "-"
             headers.append(MetadataItem(prefix + "Container-Count", "\(sum.rows)"))
