@@ -52,6 +52,8 @@ struct BucketPlanTests {
     @Test func namesWhatIsLost() throws {
         #expect(try details(bucket(filter: "")) == [])
         #expect(try details(bucket(filter: nil)).first?.hasSuffix("Lost: 3 object(s), 2.0 KiB") == true)
+        let linked = try details(bucket(filter: nil, items: ["s3-site-id": "1"]))
+        #expect(linked.first?.contains("Lost unless a linked site has them") == true)
         let partial = try details(bucket(filter: "<Prefix>logs/</Prefix>"))
         #expect(partial == ["its replica has only the objects with the prefix logs/"])
         #expect(try details(bucket(filter: ""), isDrill: true).first?.hasSuffix("would come from far/copy") == true)

@@ -88,6 +88,7 @@ final class CopyPartTests {
             for name in ["ann", "bob", "eve"] { keys.append(try self.add(name, in: &file)) }
             try UserLocks.setDisabled(true, account: Array("shop".utf8), name: Array("eve".utf8), in: &file, now: 101)
             try file.markRevoked("RFAKGONE", now: 101)
+            try file.setSiteHorizon(100, now: 101)
         }
         try change(new) { file in
             try self.add("admin", to: "admin", in: &file, now: 200)
@@ -108,6 +109,7 @@ final class CopyPartTests {
         #expect(after.signer(keys[2].id) == nil)
         #expect(UserLocks.isDisabled(try #require(after[Array("shop:eve".utf8)]), in: after))
         #expect(after.revocationTime(of: "RFAKGONE") != nil)
+        #expect(after.siteHorizon == nil)
 
         _ = try part.apply(copy, recovery())
         #expect(try new.load().digests == after.digests)
@@ -245,6 +247,20 @@ final class CopyPartTests {
         _ = try settings(new, newKey, policy: "a").apply(
             copy(of: settings(lost, lostKey, policy: "a")), Recovery(request, clusterKey: newKey, world: .system()))
         #expect(Array(new.value.keys) == ["remote.lab"])
+    }
+
+    @Test(arguments: [false, true]) func aSiteLinkStaysBehind(isDrill: Bool) throws {
+        let link = try SiteLink(
+            url: "https://west.example.com", terms: SiteLink.Terms(peer: "ab", keepDays: 30),
+            secret: SiteSecret(id: "id", secret: "secret"), keys: ObjectKeys(clusterKey: lostKey))
+        let (lost, new) = (Shared([SiteLink.setting: link.remote.stored]), Shared<[String: String]>([:]))
+        let (copy, part) = (try self.copy(of: settings(lost, lostKey, policy: "a")), settings(new, newKey, policy: "a"))
+        #expect(try notes(part, copy, isDrill: isDrill) == ["skipped site link https://west.example.com"])
+        var request = Recovery.Request()
+        request.isDrill = isDrill
+        request.contacts = ["remotes"]
+        _ = try part.apply(copy, Recovery(request, clusterKey: newKey, world: .system()))
+        #expect(new.value.isEmpty)
     }
 
     // MARK: Targets

@@ -67,6 +67,9 @@ extension UserFile {
     /// When this site last had nothing to tell its linked site. No later removal is freed. `nil` without a link.
     package var siteHorizon: UInt64? { mark(Self.siteMarkName).flatMap { UInt64($0.key.siteText) } }
 
+    /// The qualified name of the entry that has `siteHorizon`.
+    var siteHorizonEntry: [UInt8]? { mark(Self.siteMarkName)?.qualifiedName }
+
     package mutating func setSiteHorizon(_ time: UInt64?, now: UInt64) throws(Failure) {
         if let time {
             try setMark(Self.siteMarkName, to: "\(time)", now: now)

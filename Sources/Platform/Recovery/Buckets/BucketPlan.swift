@@ -53,7 +53,9 @@ struct BucketPlan {
         let contents = "\(entry.objects) object(s), \(Terminal.size(entry.bytes))"
         let replicas = entry.remoteDestinations.map(\.description).joined(separator: ", ")
         if replicas.isEmpty {
-            note(.skipped, entry, "it has no replica, and comes back empty with its configuration. Lost: \(contents)")
+            let fate = entry.hasBeenLinked ? "Lost unless a linked site has them" : "Lost"
+            note(
+                .skipped, entry, "it has no replica, and comes back empty with its configuration. \(fate): \(contents)")
         } else if readsReplicas {
             filled += 1
         } else {

@@ -7,9 +7,18 @@ struct SettingSelection {
     private(set) var added: [String: String] = [:]
     private(set) var notes: [RecoveryPlan.Note] = []
 
+    private static let linkAgain =
+        "run `ringfort site unlink` at that site, and link it with this one to get its objects and its later changes"
+
     init(_ records: [SettingRecord], beside own: [String: String], keys: ObjectKeys, _ recovery: Recovery) throws {
         for record in records {
             guard let formerName = record.setting, let formerValue = record.value else { continue }
+            // The other site would take this cloud for the lost one, and apply even a drill's deletions.
+            if let link = try SiteLink.remote(in: [formerName: formerValue]) {
+                let detail = recovery.request.isDrill ? Recovery.notInADrill : Self.linkAgain
+                if own[formerName] == nil { note(.skipped, formerName, link.url, detail) }
+                continue
+            }
             var (name, value) = (recovery.renamingIDs(in: formerName), recovery.renamingIDs(in: formerValue))
             var title = name
             let words = value.split(separator: " ", maxSplits: 2).map { String($0) }
@@ -48,6 +57,7 @@ struct SettingSelection {
 
     /// For the plan.
     static func kind(of name: String) -> String {
+        if name == SiteLink.setting { return "site link" }
         if name.hasPrefix(Remote.settingPrefix) { return "remote" }
         return name.hasPrefix(TrafficRules.settingPrefix) ? "rate limit" : "setting"
     }

@@ -28,7 +28,7 @@ package struct CatalogEntry: Equatable, Sendable {
     /// What the store notes about its own work on a table.
     private static let transient = Set<[UInt8]>([
         [], TableHead.syncPointName, TableHead.closureName, TransferMark.item, S3Item.inventoryDays, RecoveryMark.item,
-        RecoveryMark.awaitingItem, TableHead.ancestorsName, S3Item.siteLink, S3Item.sitePeer,
+        RecoveryMark.awaitingItem, S3Item.siteLink, S3Item.sitePeer,
     ]).union(TableHead.historyItems + ConversionItems.all)
     /// The settings that make the store contact others.
     private static let outgoing = [S3Item.replication, S3Item.notifications, TableHead.syncTo]
@@ -62,6 +62,8 @@ package struct CatalogEntry: Equatable, Sendable {
     package var name: BucketName { BucketName(account: account, container: bucket) }
     package var replication: ReplicationRules? { head.replication }
     package var hasLock: Bool { items[S3Item.lock] != nil }
+    /// Whether a site link has shared it. That link may have ended.
+    package var hasBeenLinked: Bool { items[S3Item.siteID] != nil }
     package var hasOutgoingRules: Bool { Self.outgoing.contains { items[$0] != nil } }
 
     package var formerReplicaIDs: [String] {
