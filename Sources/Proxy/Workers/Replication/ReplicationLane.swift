@@ -232,7 +232,8 @@ final class ReplicationLane {
     private func readRules() async throws(ReplicationFailure) {
         let state: TableState
         do { state = try await loop.replicas.read(link.table) } catch { throw ReplicationFailure(error) }
-        if state.isLive, state.head?.hasSettings(of: link.facts.head) == true { return }
+        let hasOtherBase = state.head?.base != link.facts.base
+        if state.isLive, !hasOtherBase, state.head?.hasSettings(of: link.facts.head) == true { return }
         guard state.isLive, let head = state.head,
             let changed = ReplicationLink(loop, ContainerFacts(of: link.facts.hash, head: head), link.destination)
         else {
@@ -247,7 +248,11 @@ final class ReplicationLane {
         }
         // The rules may have been disabled and enabled again in between.
         let isRewritten = changed.rulesTime != link.rulesTime && passesAsleep != nil
-        if changed.digest != link.digest || isRewritten || hasOtherRights && (failedKeys > 0 || !running.isEmpty) {
+        // No write has queued the objects of a source that `migrate --serve` has attached.
+        let hasNewSource = hasOtherBase && changed.facts.base?.isForeign == true
+        if changed.digest != link.digest || isRewritten || hasNewSource
+            || hasOtherRights && (failedKeys > 0 || !running.isEmpty)
+        {
             for share in shares { share.scanAgain() }
         }
         link = changed

@@ -29,7 +29,7 @@ final class ReplicationShare {
 
     func note(_ key: [UInt8], failure: String?) { failedKeys.note(key, failure) }
 
-    /// For new rules.
+    /// For new rules, or a new base.
     func scanAgain() { (scan, nextScan) = (nil, .distantPast) }
 
     func beginScanIfDue(_ link: ReplicationLink, now: NIODeadline) {
