@@ -1,3 +1,4 @@
+import Access
 package import ClusterMap
 import Daemon
 import LocalNode
@@ -18,7 +19,16 @@ package enum SiteHealth {
     /// Throws if the state of the link cannot be read.
     package static func findings(map: ClusterMap, data: String) throws -> [Finding] {
         guard let remote = try SiteLink.remote(in: map.settings) else { return [] }
+        let keys = ObjectKeys(clusterKey: try ClusterDirectory(data).open().accessKey)
+        guard SiteLink(among: [remote.name: remote], keys) != nil else { return [lostSecret(url: remote.url)] }
         return findings(of: try ReplicationClient(data: data).siteStatus(), url: remote.url, data: Quoting.shell(data))
+    }
+
+    /// For a site that has been started without its recovery key.
+    package static func lostSecret(url: String) -> Finding {
+        .problem(
+            "site-link-down", "Nothing is exchanged with \(url), because this site cannot decrypt the link's secret.",
+            fix: "Start the node with its first recovery key, or run `ringfort site link` again.")
     }
 
     /// - Parameter data: quoted for a shell.

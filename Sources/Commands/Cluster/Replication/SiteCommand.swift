@@ -49,6 +49,10 @@ struct SiteCommand: ParsableCommand {
 
         func run() throws {
             guard let link = try options.siteLink() else {
+                if let url = SiteHealth.url(in: try options.ask { try $0.map() }) {
+                    let finding = SiteHealth.lostSecret(url: url)
+                    throw CommandError("\(finding.message) \(finding.fix)")
+                }
                 return print(options.json ? JSONValue(fields: ["linked": false]).text : "This site is not linked.")
             }
             let client = try ReplicationClient(data: options.data)

@@ -67,7 +67,7 @@ final class SiteLedger: SiteRows {
 
     func load(_ name: String) async throws -> (row: SiteRow, version: ByteBuffer)? {
         guard let stored = try await objects.get(Self.place(of: name, in: "rows")) else { return nil }
-        return (try decode(stored), stored)
+        return (try decode(stored) ?? SiteRow(), stored)
     }
 
     func store(_ row: SiteRow, as name: String, replacing version: ByteBuffer?) async throws -> Bool {
@@ -109,8 +109,11 @@ final class SiteLedger: SiteRows {
         let place = Self.place(of: name, in: "conflicts")
         let conflict = reason.map { SiteStatus.Conflict(name: name, title: title, reason: $0) }
         let stored = try await objects.get(place)
-        guard try stored.map({ try decode($0) }) != conflict else { return }
-        guard let conflict else { return try await objects.remove(place) }
+        guard let conflict else {
+            if stored != nil { try await objects.remove(place) }
+            return
+        }
+        guard try stored.flatMap({ try decode($0) as SiteStatus.Conflict? }) != conflict else { return }
         _ = try await objects.put(place, [encode(conflict)], replacing: stored, reserveAccess: .limited)
     }
 
@@ -141,7 +144,8 @@ final class SiteLedger: SiteRows {
     // MARK: Encryption
 
     fileprivate func document<Value: Decodable>(_ name: String) async throws -> Value? {
-        try await objects.get(name).map { try decode($0) }
+        guard let stored = try await objects.get(name) else { return nil }
+        return try decode(stored)
     }
 
     private func encode(_ value: some Encodable) throws -> ByteBuffer {
@@ -149,8 +153,10 @@ final class SiteLedger: SiteRows {
         return ByteBuffer(bytes: try keys.seal(ValueEncoder.encode(value).encoded, with: Self.keyName))
     }
 
-    private func decode<Value: Decodable>(_ stored: ByteBuffer) throws -> Value {
+    /// `nil` for what is under a cluster key that the site has lost. The other site has the records too.
+    private func decode<Value: Decodable>(_ stored: ByteBuffer) throws -> Value? {
         guard let keys = loop.objectKeys else { throw OperationError(StorageFailure.keyUnavailable) }
-        return try JSONValue(parsing: keys.open(Array(stored.readableBytesView), with: Self.keyName)).read()
+        guard let text = try? keys.open(Array(stored.readableBytesView), with: Self.keyName) else { return nil }
+        return try JSONValue(parsing: text).read(as: Value.self)
     }
 }
