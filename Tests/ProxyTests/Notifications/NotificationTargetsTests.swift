@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct NotificationTargetsTests {
     private func targets(_ value: String) throws -> NotificationTargets? {
-        try NotificationTargets(SettingValues(["notifications.targets": value]))
+        try NotificationTargets(stored: value, given: "")
     }
 
     @Test func whatIsTyped() throws {

@@ -29,8 +29,8 @@ package struct NotificationTargets: Sendable {
     package let stored, given: String
 
     /// `nil` when nothing is set. Errors don't repeat what was set: it may have secrets in it.
-    init?(_ values: SettingValues) throws(SettingError) {
-        (stored, given) = (values.text(.notificationTargets), values.text(.variableTargets))
+    init?(stored: String, given: String) throws(SettingError) {
+        (self.stored, self.given) = (stored, given)
         guard !stored.isEmpty || !given.isEmpty else { return nil }
         var targets: [[UInt8]: Target] = [:]
         for setting in [stored, given] {

@@ -148,7 +148,8 @@ package final class ProxySettings: Sendable {
         }
         imageCatalog = mirror.isEmpty ? nil : mirror
         sync = try SyncSettings(values)
-        notifications = try NotificationTargets(values)
+        notifications = try NotificationTargets(
+            stored: values.text(.notificationTargets), given: values.text(.variableTargets))
     }
 
     /// `/crossdomain.xml`, for browsers' plug-ins.
