@@ -104,6 +104,18 @@ struct BlobRemovalTests {
         #expect(try blobs.open(id).length() == Self.megabyte)
     }
 
+    @Test("is looked for again soon after some has gone, and otherwise announced")
+    func followsUp() throws {
+        var removal = BlobRemoval(now: 0)
+        #expect(removal.pause(now: 0) != nil)
+        var waiting = [try make(megabytes: 1).id]
+        let pauses = (0..<2).map { _ in
+            removal.takeTurn(blobs, isUrgent: false, mayKeep: false, clock: { Self.start }, next: { waiting.popLast() })
+            return removal.pause(now: Self.start)
+        }
+        #expect(pauses == [20, nil])
+    }
+
     @Test("keeps files for other blobs until the space is needed")
     func givesUpSpares() throws {
         var configuration = Configuration()

@@ -8,6 +8,8 @@ struct BlobRemoval {
     private static let turn: UInt64 = 5_000_000
     /// Nanoseconds after the start of a device in which the disk is needed for more urgent things.
     private static let delay: UInt64 = 5_000_000_000
+    /// Milliseconds between two turns that each find a few blobs.
+    private static let followUp = 20
 
     /// Files beyond this that are still read are left to their last readers.
     private static let maximumRead = 256
@@ -19,6 +21,7 @@ struct BlobRemoval {
     private var nextTurn: UInt64
     /// Whether there was more than one turn could do.
     private(set) var isUnderWay = false
+    private var hasFoundBlobs = false
 
     init(now: UInt64) {
         nextTurn = now + Self.delay
@@ -26,6 +29,11 @@ struct BlobRemoval {
 
     /// Milliseconds to the next turn.
     func rest(now: UInt64) -> Int { nextTurn > now ? Int((nextTurn - now) / 1_000_000) + 1 : 0 }
+
+    /// Milliseconds until it wants a turn; `nil` if it has to be told of new blobs.
+    func pause(now: UInt64) -> Int? {
+        isUnderWay || now < nextTurn ? rest(now: now) : hasFoundBlobs ? Self.followUp : nil
+    }
 
     /// Goes on where the last turn ended, if its time has come.
     ///
@@ -38,9 +46,11 @@ struct BlobRemoval {
         let start = clock()
         guard isUrgent || start >= nextTurn else { return }
         var now = start
+        hasFoundBlobs = isUnderWay
         repeat {
             if file == nil {
                 if let id = next() {
+                    hasFoundBlobs = true
                     // A file that stays is swept at the next start.
                     if !mayKeep || !blobs.keep(id) { file = try? blobs.detach(id) }
                 } else if !mayKeep, let id = blobs.takeSpare() {

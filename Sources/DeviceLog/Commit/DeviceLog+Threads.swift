@@ -43,6 +43,7 @@ extension DeviceLog {
                     lastWarning = now
                     compaction.raise()
                 }
+                announceRetiredBlobs()
                 waitForIndex()
                 gather(&pace)
             }
@@ -58,6 +59,15 @@ extension DeviceLog {
         }
         let pause = pace.pause(lastBatch: stream.lastBatchRecords, lastSync: stream.lastSyncNanoseconds, queued: queue.count)
         if pause > 0 { Pause.microseconds(pause) }
+    }
+
+    /// A whole period's worth of replaced bodies would take much space. A single one can wait.
+    private func announceRetiredBlobs() {
+        guard awaitsRetiredBlobs.load(ordering: .relaxed), catalog.memory.withLock({ $0.retiredBlobs.count > 1 }) else {
+            return
+        }
+        awaitsRetiredBlobs.store(false, ordering: .relaxed)
+        maintenance.raise()
     }
 
     /// Keeps memory bounded when the index is slower than the log.
@@ -76,7 +86,9 @@ extension DeviceLog {
         var removal = BlobRemoval(now: Monotonic.nanoseconds())
         while !state.withLock({ $0.isClosed }) {
             let now = Monotonic.nanoseconds()
-            let rest = removal.isUnderWay ? removal.rest(now: now) : Self.maintenancePeriod
+            let pause = removal.pause(now: now)
+            let rest = min(pause ?? .max, Self.maintenancePeriod)
+            awaitsRetiredBlobs.store(pause == nil && !isMerging, ordering: .relaxed)
             // A longer rest would also hold up the removal of blobs, which frees space.
             let processor = removal.isUnderWay ? nil : configuration.processor
             waitForMaintenance(milliseconds: isMerging ? pace.rest(now: now, charging: processor) : rest)
