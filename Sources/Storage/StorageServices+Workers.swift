@@ -189,7 +189,7 @@ extension StorageServices {
         // Somebody waits for it to start, and a pass without work reads nothing.
         return ConversionWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: min(times.interval, .seconds(5)),
-            timestamps: surroundings.timestamps, source: source)
+            timestamps: surroundings.timestamps, source: source, portion: { surroundings.backgroundPortion })
     }
 
     static func upgrades(

@@ -101,6 +101,9 @@ package final class StorageServices: Sendable {
         /// Whether the node is in a cluster that can be linked with another site.
         package var linksSites: Bool
 
+        /// See `ProcessorShare.portion`.
+        var backgroundPortion: Double { processor?.portion ?? 1 }
+
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, background: (any EventLoopGroup)? = nil,
             repairs: (any EventLoopGroup)? = nil, processor: ProcessorShare? = nil,

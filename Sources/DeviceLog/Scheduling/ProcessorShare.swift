@@ -144,6 +144,9 @@ package final class ProcessorShare: Sendable {
 
     // MARK: Background work
 
+    /// The part of all cores that it may use. Work that loads the clients' threads and disks scales itself by that.
+    package var portion: Double { state.withLock { $0.steering.portion } }
+
     /// Charges the calling thread, and blocks until its next turn. Call it between two steps, without holding a lock.
     func pace() {
         let rest = charge(maximumRest: limits.maximumRest)

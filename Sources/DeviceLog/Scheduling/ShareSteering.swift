@@ -63,6 +63,9 @@ struct ShareSteering {
     /// The cores that background work may use.
     var limit: Double { hasClients ? share : cores }
 
+    /// The same as a part of all cores.
+    var portion: Double { limit / cores }
+
     /// Whether background work has lately done enough to delay anybody.
     var isWorking: Bool { isWatching && max(used, usedInLastPeriod) >= limits.quietTime }
 

@@ -9,6 +9,12 @@ struct ConversionPlan {
     let head: TableHead
     let policy: UInt8
 
+    /// The worker has at most this share of a bucket under way, or else one body.
+    static let shareUnderWay: Int64 = 22
+    /// What may be stored twice in any case: the largest body, or what moves during a replication pass if the old
+    /// bodies are links or fragments, which only that frees.
+    private static let (largestBody, bytesPerPass): (Int64, Int64) = (5 << 30, 64 << 30)
+
     private var cluster: Cluster { loop.cluster }
 
     /// Fails with the reason, unless the conversion can start.
@@ -60,8 +66,18 @@ struct ConversionPlan {
         for (policy, bytes) in [(policy, bytes), (head.bodyPolicy, -moved), (head.policy, moved - bytes)] {
             for (device, share) in shares(of: policy) { growth[device, default: 0] += share * Double(bytes) }
         }
-        var shared: [String: Double] = [:]
-        for (device, id) in fileSystems { shared[id, default: 0] += growth[device] ?? 0 }
+        let isFreedAtOnce =
+            head.storedItem(ConversionItems.policy) == nil && cluster.fragments[head.policy] == nil
+            && head.snapshots.seesNothing
+        let twice = min(bytes, max(bytes / Self.shareUnderWay, isFreedAtOnce ? Self.largestBody : Self.bytesPerPass))
+        let newShares = Dictionary(shares(of: policy), uniquingKeysWith: +)
+        func peak(beside device: UInt16) -> Int64 {
+            let devices = fileSystems[device].map { id in fileSystems.filter { $0.value == id }.map(\.key) } ?? [device]
+            let share = devices.reduce(0.0) { $0 + (newShares[$1] ?? 0) }
+            let atEnd = devices.reduce(0.0) { $0 + (growth[$1] ?? 0) }
+            // A new copy comes before the old one goes, so a conversion that saves space needs some too.
+            return Int64(min(max(atEnd, 0) + share * Double(twice), share * Double(bytes)))
+        }
         var seen: Set<UInt16> = []
         for (device, _) in shares(of: policy) where !seen.contains(device) {
             let reply = await loop.replicas.ask(.status, device: device, timeout: loop.limits.readTimeout)
@@ -71,7 +87,7 @@ struct ConversionPlan {
             }
             seen.formUnion(node.devices.map(\.device))
             for status in node.devices where growth[status.device] != nil {
-                let needed = Int64(fileSystems[status.device].flatMap { shared[$0] } ?? growth[status.device] ?? 0)
+                let needed = peak(beside: status.device)
                 guard needed > status.room else { continue }
                 throw refusal(
                     "it would not fit. The disk of \(status.name) needs \(needed >> 20) MiB more, "

@@ -348,14 +348,16 @@ class SpaceTests(unittest.TestCase):
         store.prefix = ["unshare", "-m", "sh", "-ec", mount, "-"]
         store.start()
 
-        def change(policy):
-            return ringfort("bucket", "set", "files", "--storage-policy", policy, "--data", store.data, check=False)
+        def change(bucket, policy):
+            return ringfort("bucket", "set", bucket, "--storage-policy", policy, "--data", store.data, check=False)
 
         ringfort("policy", "create", "single", "--replicas", 1, "--data", store.data)
-        ringfort("bucket", "create", "files", "--data", store.data)
-        self.assertEqual(change("single").returncode, 0)
+        for bucket in ("files", "shrinking"):
+            ringfort("bucket", "create", bucket, "--data", store.data)
+        self.assertEqual(change("files", "single").returncode, 0)
         for number in range(20):
             self.assertEqual(store.client()("PUT", f"/files/{number}", bytes(2 << 20)).status, 201)
+        self.assertEqual(store.client()("PUT", "/shrinking/large", bytes(40 << 20)).status, 201)
         # Besides the reserve, there is room for the share of either device, but not for both.
         ballast = pathlib.Path(f"/proc/{store.process.pid}/root{disk}/ballast")
         with ballast.open("wb") as file:
@@ -365,5 +367,7 @@ class SpaceTests(unittest.TestCase):
             return {device["free_bytes"] for device in ringfort_json("status", "--data", store.data)["devices"]}
 
         eventually(lambda: free() == {shutil.disk_usage(ballast.parent).free}, "the devices have measured their space")
-        self.assertIn("would not fit", change("Policy-0").stderr)
+        self.assertIn("would not fit", change("files", "Policy-0").stderr)
+        # The new copy is written before the old ones are freed.
+        self.assertIn("would not fit", change("shrinking", "single").stderr)
         self.assertEqual(store.client()("HEAD", "/files").headers["X-Storage-Policy"], "single")

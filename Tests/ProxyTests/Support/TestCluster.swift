@@ -241,7 +241,9 @@ final class TestCluster: @unchecked Sendable {
             guard let head = try await loop.replicas.read(bucket).head, let progress = ConversionProgress(of: head)
             else { return }
             try await loop.value(
-                of: walk.loop.future { try? await BucketConversion(walk, control, bucket, head, progress, bytes: 1 << 20).run() })
+                of: walk.loop.future {
+                    try? await BucketConversion(walk, control, bucket, head, progress, bytes: 1 << 20) { 1 }.run()
+                })
         }
     }
 

@@ -12,9 +12,8 @@ final class BucketConversion {
     /// Gives `facts` their lease, without which each write would read the bucket twice.
     private let leases = ContainerFactsCache()
     private let movedBodies = MovedBodies()
-    /// A body is stored twice while it moves, so the new copies that are under way take only a share of its size.
-    private let maxBytesUnderWay: Int64
-    private var bytesUnderWay: Int64 = 0
+    private var window: MoveWindow
+    private let portion: () -> Double
     /// The rest of the present step, and the names in it that are still to be moved.
     private var rowsAhead: ArraySlice<TableRow> = []
     private var unmoved: Set<[UInt8]> = []
@@ -27,30 +26,30 @@ final class BucketConversion {
     private static let failingMoves = "one move after another fails"
     private static let maxFailuresInARow = 16
     private static let pageSize = 1_000
-    /// Bodies are hashed several at a time at almost the cost of one, and some moves are always waiting for a sync.
-    private static let width = 16
     private static let attempts = 3
     /// A record that has been skipped for so long is reported.
     private static let stallSeconds: Int64 = 600
     /// The progress advances after so many rows, or fewer if they have so many bytes.
-    private static let (stepRows, stepBytes): (Int, Int64) = (256, 256 << 20)
+    private static let (stepRows, stepBytes): (Int, Int64) = (256, 1 << 30)
     private static let saveInterval = TimeAmount.seconds(2)
-    private static let (pause, maxPause) = (TimeAmount.milliseconds(5), TimeAmount.milliseconds(500))
-    private static let shareUnderWay: Int64 = 22
+    private static let maxPause = TimeAmount.milliseconds(500)
 
     private var loop: ProxyLoop { walk.loop }
 
-    /// - Parameter bytes: of all its records.
+    /// - Parameters:
+    ///   - bytes: of all its records.
+    ///   - portion: see `MoveWindow.wait`.
     init(
         _ walk: ContainerWalk, _ control: WorkerControl, _ bucket: TableTarget, _ head: TableHead,
-        _ progress: ConversionProgress, bytes: Int64
+        _ progress: ConversionProgress, bytes: Int64, portion: @escaping () -> Double
     ) {
+        self.portion = portion
         self.walk = walk
         self.control = control
         self.bucket = bucket
         self.progress = progress
         facts = ContainerFacts(of: bucket.hash, head: head)
-        maxBytesUnderWay = bytes / Self.shareUnderWay
+        window = MoveWindow(bucketBytes: bytes)
         saved = (progress, walk.eventLoop.now)
     }
 
@@ -103,7 +102,7 @@ final class BucketConversion {
             var bytes: Int64 = 0
             let step = Array(rows.prefix(Self.stepRows)).enumerated().prefix { index, row in
                 defer { bytes += row.storedBytes }
-                return index < 2 * Self.width || bytes < Self.stepBytes
+                return index < 2 * MoveWindow.width || bytes < Self.stepBytes
             }.map(\.element)
             rows = rows.dropFirst(step.count)
             try await convert(step)
@@ -122,7 +121,8 @@ final class BucketConversion {
             $0.storedBytes > loop.limits.largestReplicatedBody && UploadName.policy(of: $0.name) == nil
         }
         (rowsAhead, unmoved) = (rows[...], Set(large.map(\.name)))
-        try await walk.forEach(large, width: Self.width, pacedBy: control) { [self] row async throws(OperationError) in
+        try await walk.forEach(large, width: MoveWindow.width, pacedBy: control) {
+            [self] row async throws(OperationError) in
             try await convert(row)
             try await advance()
         }
@@ -148,13 +148,11 @@ final class BucketConversion {
     private func convert(_ row: TableRow) async throws(OperationError) {
         let bytes = row.storedBytes
         let extra = loop.cluster.diskBytes(of: bytes, in: facts.bodyPolicy, isSmall: false)
-        while let wait = bytesUnderWay > 0 && bytesUnderWay + extra > maxBytesUnderWay
-            ? Self.pause : control.timeToNextStep()
-        {
+        while let wait = window.wait(toBegin: extra, portion: portion()) ?? control.timeToNextStep() {
             await loop.sleep(min(wait, Self.maxPause))
         }
-        bytesUnderWay += extra
-        defer { bytesUnderWay -= extra }
+        window.begin(extra)
+        defer { window.end(extra) }
         for _ in 0..<Self.attempts {
             let facts = try await currentFacts()
             guard let target = facts.target(row.name, in: loop.cluster) else { throw OperationError(.unknownPolicy) }
@@ -168,6 +166,7 @@ final class BucketConversion {
             }
             if outcome == .moved {
                 failuresInARow = 0
+                window.widen(after: extra)
                 _ = control.step(bytes)
             }
             guard outcome == .postponed else {

@@ -12,6 +12,7 @@ package final class ConversionWorker: @unchecked Sendable {
     /// Counts the bytes that were moved.
     package let control = WorkerControl(name: "bucket-conversion", unit: .bytes)
     private let walk: ContainerWalk
+    private let portion: @Sendable () -> Double
     /// By the digests of their requests, the conversions that have had to skip records. They scan the bucket again.
     private var restEnds: [UInt64: NIODeadline] = [:]
 
@@ -21,11 +22,14 @@ package final class ConversionWorker: @unchecked Sendable {
     private static let (restFactor, stalledRestFactor): (Int64, Int64) = (2, 20)
     private static let maxRest = TimeAmount.hours(1)
 
-    /// - Parameter interval: from the end of a pass to the next one.
+    /// - Parameters:
+    ///   - interval: from the end of a pass to the next one.
+    ///   - portion: how much of the node its clients leave to background work, from 0 to 1.
     package init(
         eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount, timestamps: TimestampSource,
-        source: TableSource
+        source: TableSource, portion: @escaping @Sendable () -> Double
     ) {
+        self.portion = portion
         walk = ContainerWalk(
             control, width: Self.width, eventLoop: eventLoop, workers: workers, interval: interval,
             timestamps: timestamps, source: source)
@@ -46,7 +50,8 @@ package final class ConversionWorker: @unchecked Sendable {
         let began = walk.eventLoop.now
         if control.isAwaited || restEnds[progress.digest] ?? began <= began {
             control.note(activity: "converting \(bucket.path)")
-            let conversion = BucketConversion(walk, control, bucket, head, progress, bytes: state.bytesWithSnapshots)
+            let conversion = BucketConversion(
+                walk, control, bucket, head, progress, bytes: state.bytesWithSnapshots, portion: portion)
             do { try await conversion.run() } catch {
                 // Another request has replaced this one, and the next pass takes it up.
                 guard error.kind == .notFound else { throw error }
