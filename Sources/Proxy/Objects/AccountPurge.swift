@@ -77,17 +77,29 @@ package struct AccountPurge {
 
     /// Looks for a locked snapshot, and for a locked version among a page of rows.
     package func scan(_ bucket: [UInt8], after marker: [UInt8]) async throws(OperationError) -> Step {
-        let page = try await page(of: table(bucket), after: marker)
+        var page = try await page(of: table(bucket), after: marker)
         if let lock = snapshotLock(in: page.state.head?.snapshots) { return .locked(lock) }
-        if let lock = try await firstLock(among: page.rows, of: bucket) { return .locked(lock) }
+        var history: BucketHistory?
+        // Unlike a fork, a migration keeps the locks of the versions that it has yet to copy.
+        if page.state.isLive, let head = page.state.head, head.base?.isForeign == true, head.lock != nil {
+            history = BucketHistory(of: head)
+            page = try await loop.listings.page(table(bucket), after: marker, limit: Self.pageSize)
+        }
+        if let lock = try await firstLock(among: page.rows, of: bucket, history) { return .locked(lock) }
         return page.next.map { .more(after: $0) } ?? .end
     }
 
     /// One of the locks that these rows have now, if any has one.
     package func firstLock(among rows: [TableRow], of bucket: [UInt8]) async throws(OperationError) -> Lock? {
+        try await firstLock(among: rows, of: bucket, nil)
+    }
+
+    private func firstLock(among rows: [TableRow], of bucket: [UInt8], _ history: BucketHistory?)
+        async throws(OperationError) -> Lock?
+    {
         var found: Lock?
         // A kept record has the lock that its original once had.
-        try await forEachHead(of: rows.filter { !KeptName.isOne($0.name) }, in: bucket) { row, object in
+        try await forEachHead(of: rows.filter { !KeptName.isOne($0.name) }, in: bucket, history) { row, object in
             guard object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else { return }
             let key = String(decoding: VersionName.decode(row.name)?.object ?? row.name, as: UTF8.self)
             found = Lock(
@@ -112,12 +124,15 @@ package struct AccountPurge {
     }
 
     /// Reads the heads of the rows' objects. Of a damaged object it visits those of the intact replicas, if any.
+    ///
+    /// - Parameter history: for rows that may be those of the bucket's base.
     private func forEachHead(
-        of rows: [TableRow], in bucket: [UInt8], _ visit: @escaping (TableRow, ObjectHead) -> Void
+        of rows: [TableRow], in bucket: [UInt8], _ history: BucketHistory? = nil,
+        _ visit: @escaping (TableRow, ObjectHead) -> Void
     ) async throws(OperationError) {
         try await forEach(rows, of: bucket) { (row, target) async throws(OperationError) in
             do throws(OperationError) {
-                if let record = try await loop.records.find(target) { visit(row, record.head) }
+                if let record = try await loop.records.find(target.with(history: history)) { visit(row, record.head) }
             } catch {
                 guard error.failure?.reason == .corrupt else { throw error }
                 for head in try await loop.replicas.intactHeads(of: target) where !head.isExpired(by: loop.timestamps) {

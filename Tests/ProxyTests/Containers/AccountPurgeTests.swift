@@ -1,4 +1,7 @@
+import Access
+import Daemon
 import NIOCore
+import S3Protocol
 import StorageWire
 import Testing
 
@@ -38,6 +41,57 @@ import Testing
             #expect(await isLocked() == nil)
         }
         cluster.heal()
+        try await cluster.stop()
+    }
+
+    /// A source with one version.
+    private struct Source: ForeignSources, ForeignSource {
+        struct Cursor: ForeignCursor {
+            var key: ForeignKey?
+
+            mutating func next() -> ForeignKey? { key.take() }
+            mutating func skip(to start: [UInt8]) { key = nil }
+        }
+
+        let workers: WorkerPool
+        let isHeld: Bool
+        let keepsVersions = true
+        let acceptsLoss = false
+        var keys: ObjectKeys? { nil }
+
+        func source(_ id: String) -> any ForeignSource { self }
+        func isFrozen(_ id: String) -> Bool { true }
+
+        func key(_ name: [UInt8]) -> ForeignKey? {
+            let version = ForeignVersion(
+                id: VersionID(Timestamp(ticks: 100_000)), isDeleteMarker: false, size: 0,
+                etag: ByteText.hex(BodyDigest.ofEmptyBody), handle: 0)
+            return name == "o".bytes ? ForeignKey(name, versions: [version]) : nil
+        }
+
+        func keys(from start: [UInt8], under prefix: [UInt8]) -> any ForeignCursor { Cursor(key: key("o".bytes)) }
+
+        func details(of version: ForeignVersion) -> ForeignDetails {
+            let hold = MetadataItem(name: S3Item.legalHold, value: (isHeld ? "ON" : "OFF").bytes)
+            return ForeignDetails(ObjectMetadata(contentType: "a/b".bytes, items: [hold]))
+        }
+
+        func read(_ range: Range<Int64>, of version: ForeignVersion) -> [UInt8] { [] }
+        func requireFillable() {}
+        func requireUnchanged() {}
+    }
+
+    @Test(arguments: [true, false])
+    func aLockIsSeenBeforeAMigrationHasCopiedItsVersion(isHeld: Bool) async throws {
+        let cluster = try await TestCluster()
+        let lock = ObjectHead.Header(name: S3Item.lock, value: LockConfiguration().stored)
+        #expect(await cluster.create(metadata: [lock, BucketBase.foreign("source").header]).isStored)
+        let subject = try await cluster.run { loop -> String? in
+            loop.foreignSources = Source(workers: loop.workers, isHeld: isHeld)
+            let step = try await AccountPurge(loop, account: cluster.container().account).scan("c".bytes, after: [])
+            return if case .locked(let lock) = step { lock.subject } else { nil }
+        }
+        #expect(subject == (isHeld ? "version of o" : nil))
         try await cluster.stop()
     }
 
