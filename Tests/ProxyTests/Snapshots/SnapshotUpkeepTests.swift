@@ -1,5 +1,7 @@
 import Daemon
+import ErasureCoding
 import NIOCore
+import Ring
 import StorageWire
 import Testing
 
@@ -187,6 +189,26 @@ import Testing
         }
         #expect(try loss("filled")?.hasSuffix("filled/lost") == true)
         try await store.cluster.stop()
+    }
+
+    @Test func aMigrationNoticesABodyThatIsLostApartFromItsRecord() async throws {
+        let store = try await Store()
+        let cluster = store.cluster
+        try await store.create("filled", items: [BucketBase.migrated])
+        await store.put("large", String(repeating: "7", count: 100_000), in: "filled")
+        let link = try await cluster.run { loop -> PathHash? in
+            let place = cluster.target("linked", in: "filled")
+            guard let large = try await loop.records.open(cluster.target("large", in: "filled")) else { return nil }
+            let copy = try await RecordCopy(loop, of: large, to: place)
+            _ = try await copy.upload.commit(copy.head)
+            return try await loop.records.open(place)?.sources.first?.extent.hash
+        }
+        let (hash, buckets) = (try #require(link), ForeignBuckets(await store.bound()))
+        #expect(try buckets.loss(account: "a", bucket: "filled", readsObjects: true) == nil)
+
+        _ = try await cluster.run { try await $0.records.discard(cluster.target("", in: "filled").link(hash, in: 0)) }
+        #expect(try buckets.loss(account: "a", bucket: "filled", readsObjects: true)?.hasSuffix("/linked") == true)
+        try await cluster.stop()
     }
 
     @Test func aSnapshotFreesWhatOnlyItHeld() async throws {

@@ -24,7 +24,7 @@ package struct ForeignBuckets: Sendable {
     /// What the store has lost of a bucket that has had such a base, in words; `nil` if nothing. A client's deletion
     /// is no loss.
     ///
-    /// - Parameter readsObjects: whether to look for the record of each row too.
+    /// - Parameter readsObjects: whether to look for the record and the body of each row too.
     package func loss(account: String, bucket: String, readsObjects: Bool) throws -> String? {
         guard try !run(account, bucket, { try await $0.isLost() }) else { return "the bucket \(bucket)" }
         var marker: [UInt8]? = readsObjects ? [] : nil
@@ -69,7 +69,7 @@ extension BucketSnapshots {
             && head.generation == .never
     }
 
-    /// A row of one page whose record has neither a replica nor a tombstone.
+    /// A row of one page whose record has neither a replica nor a tombstone, or whose body is lost.
     fileprivate func findMissing(after marker: [UInt8]) async throws(OperationError) -> (
         missing: [UInt8]?, next: [UInt8]?
     ) {
@@ -84,6 +84,12 @@ extension BucketSnapshots {
             }
             let read = try await loop.replicas.read(target, .head, newest: true)
             if read.reply == nil, read.deletion == .never { missing = rows[index].name }
+            // Fragments and converted bodies are on other disks than their record. Opening them reads no bytes.
+            guard read.reply != nil, rows[index].bytes > loop.limits.largestReplicatedBody else { return }
+            do throws(OperationError) { try await loop.records.open(target)?.close() } catch {
+                guard error.failure?.reason == .corrupt else { throw error }
+                missing = rows[index].name
+            }
         }
         return (missing, page.next)
     }
