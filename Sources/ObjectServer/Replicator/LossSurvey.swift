@@ -113,16 +113,16 @@ final class LossSurvey: @unchecked Sendable {
             // If no majority can have had the version, it is of a write that failed, and `DamageRepair` discards it.
             let isDispensable = witnesses.count >= Quorum(replicas: primaries.count).witnesses
             guard !isReplaceable, !isDispensable else { return eventLoop.makeSucceededFuture(nil) }
-            guard let head = damaged.head, BodyLink(head: head) != nil, let owner = key.owner(inHead: head) else {
-                return eventLoop.makeSucceededFuture(LostObject(key.hash, head: damaged.head))
-            }
-            return loss(ofCopy: owner)
+            return named(damaged)
         }
     }
 
-    /// A link holds the body of a copy, which has the name.
-    private func loss(ofCopy key: ObjectKey) -> EventLoopFuture<LostObject?> {
-        ask(rings()[key.policy]?.primaries(of: key.hash).deviceIDs ?? [], key, .head).map { held in
+    /// A link holds the body of a record, which has the name. `nil` if that record is gone.
+    private func named(_ damaged: Damaged) -> EventLoopFuture<LostObject?> {
+        guard let head = damaged.head, BodyLink(head: head) != nil, let key = damaged.key.owner(inHead: head) else {
+            return eventLoop.makeSucceededFuture(LostObject(damaged.key.hash, head: damaged.head))
+        }
+        return ask(rings()[key.policy]?.primaries(of: key.hash).deviceIDs ?? [], key, .head).map { held in
             held.max { $0.order < $1.order }?.object.map { LostObject(key.hash, head: $0.head) }
         }
     }
@@ -152,8 +152,8 @@ final class LossSurvey: @unchecked Sendable {
             damaged.reduce(eventLoop.makeSucceededFuture([LostObject]())) { discarded, object in
                 discarded.flatMap { [self] before in
                     guard before.count < Self.maxDiscarded else { return eventLoop.makeSucceededFuture(before) }
-                    return discard(object, on: device, log, fetcher).map {
-                        $0 ? before + [LostObject(object.key.hash, head: object.head)] : before
+                    return discard(object, on: device, log, fetcher).and(named(object)).map { isDiscarded, lost in
+                        isDiscarded ? before + [lost ?? LostObject(object.key.hash, head: object.head)] : before
                     }
                 }
             }

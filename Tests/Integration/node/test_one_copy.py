@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import unittest
 
@@ -186,6 +187,20 @@ class OneCopyTests(unittest.TestCase):
         self.assertEqual((self.read(BUCKETS[3]), self.listed(BUCKETS[3])), (404, []))
         self.assert_whole(BUCKETS[:3] + BUCKETS[4:])
         self.assertEqual(self.problems(), {})
+
+    def test_accepting_the_loss_of_a_converted_body_names_its_object(self):
+        self.start(["a"])
+        self.command("policy", "create", "other", "--replicas", 1)
+        self.command("bucket", "set", BUCKETS[0], "--storage-policy", "other", "--no-wait")
+        self.s3.put_object(Bucket=BUCKETS[0], Key="large", Body=os.urandom(1_200_000))
+        self.node.stop()
+        (body,) = self.disks[0].glob("blobs/*/*")
+        with body.open("r+b") as file:
+            file.write(b"damage")
+        self.node.start()
+        run("verify", f"AUTH_admin/{BUCKETS[0]}", "--data", self.node.data)
+        eventually(lambda: "object-lost" in self.problems(), "doctor reports the loss")
+        self.assertIn(f"Gave up AUTH_admin/{BUCKETS[0]}/large.", self.command("device", "accept-loss", "a").stdout)
 
     def test_accepting_the_loss_of_one_disk_fails_while_another_has_one(self):
         self.start(["a", "b"])
