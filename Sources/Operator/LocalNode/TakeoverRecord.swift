@@ -20,6 +20,8 @@ package struct TakeoverRecord: Codable, Equatable, Sendable {
     package var filling: [String] = []
     /// The buckets that have been served from those files, until a loss in them has been reported.
     package var served: [String] = []
+    /// What each of those reads from. Its head has that too, but only under the cluster key, which may get lost.
+    package var sources: [String: String] = [:]
     /// Whether the owner has given those files up, because they are gone.
     package var isAbandoned = false
     /// Changes whenever MinIO starts on the drives. Only then are `digests` compared, which takes a walk.

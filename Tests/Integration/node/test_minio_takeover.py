@@ -123,6 +123,24 @@ class TakeoverTests(unittest.TestCase):
         shutil.rmtree(drives.paths[0] / "photos")
         self.assertEqual(drives.objects(), {"photos": {"a": b"a"}})
 
+    def test_the_fill_goes_on_after_the_first_drive_and_the_key_are_lost(self):
+        drives = Drives(self.addCleanup, 4)
+        with drives.minio():
+            drives.s3.create_bucket(Bucket="photos")
+            for key in "ab":
+                drives.s3.put_object(Bucket="photos", Key=key, Body=b"old")
+        drives.server.start()
+        drives.s3.put_object(Bucket="photos", Key="b", Body=b"new")
+        drives.server.stop()
+        drives.lose(0)
+        drives.paths[0].mkdir()
+        drives.server.prefix.append("RINGFORT_WITHOUT_RECOVERY_KEY=true")
+        drives.server.start()
+        expected = {"photos": {"a": b"old", "b": b"new"}}
+        self.assertEqual(drives.objects(), expected)
+        drives.fill()
+        self.assertEqual(drives.objects(), expected)
+
     def lose_the_disk(self, is_filled):
         drives = Drives(self.addCleanup, 1)
         with drives.minio():

@@ -109,7 +109,9 @@ extension MinIOStart {
         member.proxy?.facts.removeAll()
         takeover.record.folders = Set(volumes.bucketFolders.map(\.name)).union(buckets).sorted()
         let account = takeover.record.account
-        takeover.record.served = try buckets.filter { try sources.attachment(of: $0, in: account) != nil }
+        let served = try buckets.compactMap { try sources.attachment(of: $0, in: account)?.source }
+        takeover.record.served = served.map(\.bucket)
+        for source in served { takeover.record.sources[source.bucket] = source.plainText }
         try takeover.finish(with: report)
         for line in takeover.record.summary { progress.say(line) }
     }

@@ -27,6 +27,9 @@ final class TakeoverFill: @unchecked Sendable {
 
     /// Tells the buckets where the drives are at this start, and what their owner has accepted since the last.
     func locateSources() throws {
+        for source in record.filling.compactMap({ record.sources[$0] }) {
+            try sources.restore(source, in: record.account)
+        }
         let attached = try attachments()
         for attachment in attached {
             try sources.change(attachment) { source in

@@ -55,6 +55,11 @@ extension BucketSource {
         else { throw CommandError("the description of its source cannot be decrypted") }
         self = try Self.format.decode(Self.self, from: text)
     }
+
+    /// Unencrypted; `nil` for an endpoint, because of its keys.
+    package var plainText: String? { isOnDrives ? String(decoding: Self.format.encode(self), as: UTF8.self) : nil }
+
+    init(plainText: String) throws { self = try Self.format.decode(Self.self, from: Array(plainText.utf8)) }
 }
 
 extension BucketSource.Endpoint {

@@ -64,6 +64,17 @@ package struct BucketSources: Sendable {
         throw CommandError("another command has changed the source of \(source.bucket) meanwhile. Try again")
     }
 
+    /// Gives a bucket its source again, if that was encrypted with a cluster key that this node does not have.
+    ///
+    /// - Parameter plainText: see `BucketSource.plainText`.
+    package func restore(_ plainText: String, in account: String) throws {
+        let source = try BucketSource(plainText: plainText)
+        guard let id = try read(account, source.bucket)?.id, (try? BucketSource(sealed: id, with: key)) == nil else {
+            return
+        }
+        _ = try write(account, source.bucket, id, source.sealed(with: key))
+    }
+
     // MARK: Giving up
 
     /// What keeps a fill from ending, and the source with which it ends without that.
