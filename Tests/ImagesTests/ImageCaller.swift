@@ -85,8 +85,9 @@ final class ImageCaller {
             pipe.end()
             return pipe
         }
-        return try route.handler(
-            Call(head: head, parameters: parameters, query: [], body: body, pipe: pipe, caller: caller, base: ""))
+        var call = Call(head: head, parameters: parameters, query: [], body: body, pipe: pipe, caller: caller, base: "")
+        call.enter(route, of: service.service)
+        return try route.handler(call)
     }
 
     /// The status of a refusal, or of the answer.

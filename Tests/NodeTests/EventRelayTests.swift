@@ -108,15 +108,28 @@ final class EventRelayTests {
         #expect(bus.ids == ["a"])
     }
 
-    @Test func signInsLeaveMostOfTheBacklogToChanges() throws {
+    @Test func signInsHaveAShortBacklogOfTheirOwn() throws {
         let relay = try open()
         try Database(path: backlog.path, migrations: EventRelay.migrations).write {
-            try $0.run("INSERT INTO backlog VALUES ('bus', 1, '{}'), ('bus', 50001, '{}')")
+            try $0.run("INSERT INTO backlog VALUES ('bus-access', 1, '{}'), ('bus-access', 50001, '{}')")
         }
         #expect(relay.offer(["event_type": "identity.authenticate"], to: [.bus]))
         #expect(try waiting().count == 2)
         #expect(relay.offer(event("a"), to: [.bus]))
         #expect(try waiting().count == 3)
+    }
+
+    @Test func aSignInWaitsForNoLockOfTheBacklogs() throws {
+        let relay = try open()
+        func signIn() -> Bool { relay.offer(["message_id": "a", "event_type": "identity.authenticate"], to: [.bus]) }
+        let other = try Database(path: backlog.path, migrations: EventRelay.migrations)
+        // A file has one writer anyway.
+        let isKept = try other.isOnServer ? other.write(locking: ["bus", "bus-access"]) { _ in signIn() } : signIn()
+        #expect(isKept)
+        bus.accept(10)
+        try relay.catchUp(.busAccess) { true }
+        #expect(bus.ids == ["a"])
+        #expect(try waiting().isEmpty)
     }
 
     @Test func anInterruptedDeliveryContinuesAfterARestartWithoutRepeats() throws {

@@ -50,10 +50,10 @@ struct RestoreRuleTests {
         ),
         "events": ("backlog lease", ""),
         "images": (
-            "image property tag member location task trash leftover workflow lease", "namespace definition stock"
+            "image property tag member location task trash leftover workflow lease unsent_event", "namespace definition stock"
         ),
         "identity": (
-            "shared_key database_owner service endpoint own_service revocation deleted_project",
+            "shared_key database_owner service endpoint own_service revocation deleted_project unsent_event",
             """
             project user user_group role implied_role assignment registered_limit password_rule identity_provider \
             mapping consumer region project_tag project_limit credential application_credential trust oauth_token \

@@ -18,7 +18,7 @@ package final class ImagesAssembly: ServiceAssembly {
 
     package let services: [Service]
     package let catalog = [ServiceEndpoint(type: "image", name: "glance", path: "/image")]
-    package let tasks: [PeriodicTask] = []
+    package let tasks: [PeriodicTask]
     private let images: ImagesService
     private let movers: WorkerPool
     private let group: any EventLoopGroup
@@ -53,9 +53,11 @@ package final class ImagesAssembly: ServiceAssembly {
                         "Failed to cache an image", metadata: ["image": "\(image)", "reason": "\(reason)"])
                 }),
             protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
-            tell: { events.tell($0, of: "image") },
+            host: events.host,
             caller: context.caller
         ) { clock.seconds }
+        let delivery = events.chore("image-events", delivering: images.outbox)
+        tasks = try parts.startTasks { try [delivery].start(logger: logger) }
         var service = images.service
         service.formerCaller = context.formerCaller
         services = [service]

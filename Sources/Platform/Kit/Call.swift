@@ -2,6 +2,7 @@ package import Access
 package import HTTPServer
 package import JSON
 package import NIOCore
+package import SQL
 
 /// A request to a service, taken apart.
 package struct Call: Sendable {
@@ -30,7 +31,9 @@ package struct Call: Sendable {
     package internal(set) var dialect = Dialect()
     /// Of the client.
     package internal(set) var address: String?
-    /// Has others hear of something that is no successful change; for those there is `Service.events`.
+    /// `Service.recordEvents` for this request, as the client has sent it.
+    package private(set) var recordEvents: @Sendable (Reply, SQLConnection) throws -> Void = { _, _ in }
+    /// Publishes an event that describes no change, and so has no transaction.
     package internal(set) var tell: @Sendable (Event) -> Void = { _ in }
     /// Tells the logs who has proved their password, on a route that needs no token and issues none.
     package internal(set) var noteUser: @Sendable (Caller.Named) -> Void = { _ in }
@@ -55,6 +58,12 @@ package struct Call: Sendable {
         self.version = version
     }
 
+    /// Takes on what the service does for all its requests.
+    mutating func enter(_ route: Route, of service: Service) {
+        dialect = service.dialect
+        recordEvents = { [call = self, record = service.recordEvents] in try record(route, call, $0, $1) }
+    }
+
     /// The same from the same caller, for something else.
     package func with(
         parameters: [String: String]? = nil, query: [(name: String, value: String)]? = nil, body: JSONValue? = nil
@@ -64,6 +73,7 @@ package struct Call: Sendable {
             pipe: pipe, caller: caller, base: base, id: id, version: version)
         (call.isByService, call.address, call.tell) = (isByService, address, tell)
         call.dialect = dialect
+        call.recordEvents = recordEvents
         call.noteUser = noteUser
         call.noteTarget = noteTarget
         call.noteChanges = noteChanges

@@ -70,15 +70,13 @@ package struct LocalService: Sendable {
             base: "http://localhost/\(service.name)", id: requestID, version: version)
         (call.isByService, call.tell) = (isByService, publish)
         call.isDryRun = isDryRun
-        call.dialect = service.dialect
         call.address = address
+        call.enter(route, of: service)
         guard caller != nil || route.rule.isOpen else { throw Fault.unauthorized }
         if let caller { try route.rule.authorize(caller, call) }
         defer { withExtendedLifetime(feeder) {} }
         do {
-            let reply = try route.handler(call)
-            if !["GET", "HEAD"].contains(method) { service.events(route, call, reply).forEach(publish) }
-            return reply
+            return try route.handler(call)
         } catch is Call.DryRunEnd {
             return Reply(204)
         } catch {

@@ -5,7 +5,7 @@ package import HTTPServer
 package import JSON
 package import Logging
 import NIOCore
-import SQL
+package import SQL
 
 /// A service of the cloud behind a listener: finds the route, asks who is calling, has a worker thread do it, answers.
 package struct Service: Sendable {
@@ -32,8 +32,8 @@ package struct Service: Sendable {
     package var workers: WorkerPool?
     /// Moves an authorized request that will wait for a remote server to threads of its own; `nil`: it stays.
     package var slowQueue: @Sendable (Route, Call) throws -> RequestQueue? = { _, _ in nil }
-    /// What others are to hear when a change has succeeded.
-    package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
+    /// Records the events that follow from a request's route and response. `Database.write(for:)` calls it.
+    package var recordEvents: @Sendable (Route, Call, Reply, SQLConnection) throws -> Void = { _, _, _, _ in }
     /// Whether the audit log records a route's requests even if they are not refused.
     package var isAudited: @Sendable (Route) -> Bool = { $0.method != "GET" && $0.method != "HEAD" }
     /// Whose resources requests are about: by the path segment before an id, or by a field that holds one.
@@ -89,7 +89,7 @@ package final class ServiceApplication: HTTPApplication {
     ///   - movers: `Transfers.most` threads, for bodies that are taken or sent piece by piece.
     ///   - publicURL: the origin in links; `nil`: the one that each client came by.
     ///   - clock: measures how long requests wait.
-    ///   - tell: is given what the services have done.
+    ///   - tell: receives the events that describe no change, such as sign-ins.
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
         recorder: RequestRecorder? = nil, publicURL: String? = nil, clock: MonotonicClock = .system,
@@ -225,9 +225,6 @@ package final class ServiceApplication: HTTPApplication {
         var reply = try route.handler(call)
         auditing?.note(reply, to: call, by: route, of: service)
         trace?.note(reply)
-        if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {
-            for event in service.events(route, call, reply) { tell(event, service.name) }
-        }
         if let versions = service.versions, let version = call.version {
             reply.headers += versions.headers(version)
         }
@@ -309,8 +306,8 @@ package final class ServiceApplication: HTTPApplication {
             head: head, parameters: parameters, query: target.query, body: json, pipe: pipe, caller: caller,
             base: base(head, target, service), version: version)
         call.isByService = isByService
-        call.dialect = service.dialect
         call.address = address?.ipAddress
+        call.enter(route, of: service)
         call.tell = { [tell, name = service.name] in
             trace?.note($0)
             tell($0, name)

@@ -100,30 +100,28 @@ package final class Operations: Sendable {
     /// - Parameters:
     ///   - locks: of that transaction, taken in alphabetical order. Without any, it locks the whole service.
     ///   - prepare: returns `nil` if there is nothing more to do.
-    ///   - recorded: is called between the transaction and the first step.
     package func begin(
-        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> OperationPlan?, recorded: () -> Void = {}
+        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> OperationPlan?
     ) throws {
-        try beginAll(locking: locks, { try prepare($0).map { [$0] } ?? [] }, recorded: recorded)
+        try beginAll(locking: locks, { try prepare($0).map { [$0] } ?? [] })
     }
 
     /// The same for several operations in one transaction.
     package func beginAll(
-        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> [OperationPlan], recorded: () -> Void = {}
+        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> [OperationPlan]
     ) throws {
-        try record(expecting: locks.isEmpty ? nil : locks, { rows, _ in try prepare(rows) }, recorded: recorded)
+        try record(expecting: locks.isEmpty ? nil : locks, { rows, _ in try prepare(rows) })
     }
 
     /// The same in a transaction that asks for its locks, as with `Database.write(expecting:)`.
     package func beginAll(expecting locks: [String], _ prepare: (SQLConnection, WriteLocks) throws -> [OperationPlan])
         throws
     {
-        try record(expecting: locks, prepare, recorded: {})
+        try record(expecting: locks, prepare)
     }
 
     private func record(
-        expecting locks: [String]?, _ prepare: (SQLConnection, WriteLocks) throws -> [OperationPlan],
-        recorded: () -> Void
+        expecting locks: [String]?, _ prepare: (SQLConnection, WriteLocks) throws -> [OperationPlan]
     ) throws {
         var plans: [OperationPlan] = []
         var held: [String: Lease] = [:]
@@ -149,7 +147,6 @@ package final class Operations: Sendable {
             for plan in plans { release(plan.id) }
             throw error
         }
-        recorded()
         for plan in plans { submit(plan, if: .always, holding: held[plan.id]) }
     }
 

@@ -76,7 +76,7 @@ package final class Restoration {
 
     /// Takes leases, operations, events and garbage as they are now. Those of a backup would repeat what is long done.
     package func keepWork(_ more: [String] = [], in merge: TableMerge) throws {
-        let tables = try merge.tables().filter((["workflow", "outbox"] + more).contains)
+        let tables = try merge.tables().filter((["workflow", "outbox", AddedOutbox.table] + more).contains)
         try merge.usePresent(tables + merge.tables().filter { $0 == "lease" })
         for table in tables where !isPresentLive { try merge.rows.run("DELETE FROM \(table)") }
     }

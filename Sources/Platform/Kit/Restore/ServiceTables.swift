@@ -32,6 +32,6 @@ extension Database {
     /// - Parameter selfChanging: the tables and `TABLE.COLUMN` that change while no user does anything, such as
     ///   heartbeats and measurements. They wait for the next backup.
     package func changeMark(ignoring selfChanging: Set<String> = []) throws -> String {
-        try digest(ignoring: selfChanging.union(["workflow", "lease", "outbox"]))
+        try digest(ignoring: selfChanging.union(["workflow", "lease", "outbox", AddedOutbox.table]))
     }
 }

@@ -7,7 +7,7 @@ package import PlatformKit
 /// Brings the services' notifications to metering, and to the message broker if one is set.
 package final class EventPost: Sendable {
     package let relay: EventRelay
-    private let host: String
+    package let host: String
     private let world: World
     private let broker: @Sendable () -> BrokerAddress?
     private let bus: BrokerBus
@@ -28,7 +28,17 @@ package final class EventPost: Sendable {
         }
     }
 
-    var chore: Chore { Chore("broker-backlog", everySeconds: 1) { [relay] in try relay.catchUp(.bus, goesOn: $0) } }
+    var chore: Chore {
+        Chore("broker-backlog", everySeconds: 1) { [relay] goesOn in
+            try relay.catchUp(.bus, goesOn: goesOn)
+            try relay.catchUp(.busAccess, goesOn: goesOn)
+        }
+    }
+
+    /// The work that takes the events out of an outbox.
+    package func chore(_ name: String, delivering outbox: AddedOutbox) -> Chore {
+        Chore(name, everySeconds: 1) { [self] _ in try outbox.deliver(leases: relay.leases, publish: publish) }
+    }
 
     /// Whether the broker, if one is set, is reachable and takes events.
     var healthCheck: HealthCheck {
@@ -49,7 +59,7 @@ package final class EventPost: Sendable {
         }
     }
 
-    /// For a service without an outbox. It runs within a request, so the event is stored before the response is sent.
+    /// For an event that describes no change. It is stored before the response is sent.
     package func tell(_ event: Event, of service: String) {
         let notification = event.notification(from: "\(service).\(host)", in: world)
         // One by one, since nobody repeats this if the first fails.

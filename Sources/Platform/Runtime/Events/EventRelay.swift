@@ -9,7 +9,12 @@ import Synchronization
 /// Each consumer has a backlog of its own, in order, so that its outage costs the other nothing. No service ever waits
 /// for the bus: only `catchUp` calls it.
 package final class EventRelay: Sendable {
-    package enum Consumer: String, CaseIterable, Sendable { case metering, bus }
+    package enum Consumer: String, Sendable {
+        case metering, bus
+        /// The bus again, for sign-ins and downloads. They describe no change, and anybody can cause any number of
+        /// them. So they have a short backlog of their own, which needs no order and is written without a lock.
+        case busAccess = "bus-access"
+    }
 
     /// The metering service, in a program that has one.
     package struct Meter: Sendable {
@@ -47,7 +52,6 @@ package final class EventRelay: Sendable {
     ]
     /// Of each backlog. Beyond it the bus loses its oldest events, and those for metering stay in the services' outboxes.
     static let capacity: Int64 = 1_000_000
-    /// These describe no change, and anybody can cause any number of them. So only a short backlog of the bus takes them.
     private static let accessEvents: Set = ["identity.authenticate", "image.send"]
     private static let accessCapacity: Int64 = 50_000
     private static let batchSize = 100
@@ -76,8 +80,13 @@ package final class EventRelay: Sendable {
 
     /// Returns whether every consumer has the notification or will get it.
     func offer(_ notification: JSONValue, to consumers: [Consumer]) -> Bool {
+        let isAccess = Self.accessEvents.contains(notification["event_type"]?.string ?? "")
         do {
             for consumer in consumers where consumer == .bus || meter?.concerns(notification) == true {
+                if consumer == .bus, isAccess {
+                    try database.write(locking: []) { try keepAccess(notification, in: $0) }
+                    continue
+                }
                 if consumer == .metering, try waiting(for: consumer, limit: 1).isEmpty,
                     (try? hand(notification, to: consumer)) != nil
                 {
@@ -103,17 +112,19 @@ package final class EventRelay: Sendable {
         defer { lease.release() }
         while lease.isHeld, goesOn(), case let batch = try waiting(for: consumer, limit: Self.batchSize), !batch.isEmpty
         {
-            var last: SQLValue?
+            var handed: [SQLValue] = []
             let outcome = Result {
                 for row in batch {
                     try hand(JSONValue(parsing: Array((row.text("notification") ?? "").utf8)), to: consumer)
-                    last = row["number"]
+                    handed.append(row["number"])
                 }
             }
-            if let last {
+            if !handed.isEmpty {
                 try database.write(locking: [consumer.rawValue]) { rows in
                     try lease.check(in: rows)
-                    try drop(through: last, of: consumer, in: rows)
+                    // A sign-in with a lower number may have been committed meanwhile.
+                    try rows.rows(
+                        "DELETE FROM backlog WHERE consumer = ? AND number IN", [.text(consumer.rawValue)], among: handed)
                 }
             }
             try outcome.get()
@@ -125,7 +136,7 @@ package final class EventRelay: Sendable {
         case .metering:
             guard let meter else { throw Fault.ending }
             try meter.record(notification)
-        case .bus: guard send(notification) else { throw BrokerUnreachable() }
+        case .bus, .busAccess: guard send(notification) else { throw BrokerUnreachable() }
         }
     }
 
@@ -155,18 +166,21 @@ package final class EventRelay: Sendable {
         let name = SQLValue.text(consumer.rawValue)
         let (oldest, newest) = try numbers(of: consumer, in: rows)
         let number = newest + 1
-        let isAccess = Self.accessEvents.contains(notification["event_type"]?.string ?? "")
-        if consumer == .bus, isAccess, number - oldest > Self.accessCapacity { return true }
         let excess = number - Self.capacity
         if excess >= oldest {
             guard consumer == .bus else { return false }
-            try drop(through: .integer(excess), of: consumer, in: rows)
+            try rows.run("DELETE FROM backlog WHERE consumer = ? AND number <= ?", [name, .integer(excess)])
         }
         try rows.run("INSERT INTO backlog VALUES (?, ?, ?)", [name, .integer(number), .text(notification.text)])
         return true
     }
 
-    private func drop(through number: SQLValue, of consumer: Consumer, in rows: SQLConnection) throws {
-        try rows.run("DELETE FROM backlog WHERE consumer = ? AND number <= ?", [.text(consumer.rawValue), number])
+    private func keepAccess(_ notification: JSONValue, in rows: SQLConnection) throws {
+        let (oldest, newest) = try numbers(of: .busAccess, in: rows)
+        guard newest - oldest < Self.accessCapacity else { return }
+        let number = try rows.newNumber { newest }
+        try rows.run(
+            "INSERT INTO backlog VALUES (?, ?, ?)",
+            [.text(Consumer.busAccess.rawValue), .integer(number), .text(notification.text)])
     }
 }

@@ -78,7 +78,7 @@ package final class CloudAssembly: Sendable {
                 ask: { [pages] in try pages.ask($0) }, ledger: proxy.users.ledger,
                 encryptsHashes: { [map = member.map] in map.formats >= .release1Point1 }, storeUsers: proxy.users,
                 signIns: proxy.signIns,
-                trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+                trustedNow: { clock.earliestSeconds }, host: places.host, world: world, now: { clock.seconds })
         } stop: {
             $0.close()
         }
@@ -141,7 +141,8 @@ package final class CloudAssembly: Sendable {
             LeftCredentials.healthCheck(identity, users: proxy.users, clock: clock),
         ]
         ownTasks = try parts.startTasks("cloud tasks") {
-            try [accounts.chore, siteKeys.chore, events.chore].start(logger: logger)
+            let delivery = events.chore("identity-events", delivering: identity.outbox)
+            return try [accounts.chore, siteKeys.chore, events.chore, delivery].start(logger: logger)
         }
         let services = [service] + assemblies.flatMap(\.services)
         try APIExport.writeIfRequested(services)

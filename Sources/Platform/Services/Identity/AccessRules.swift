@@ -27,16 +27,16 @@ struct AccessRules: Sendable {
                 Reply(200, ["access_rule": Self.view(try database.read { try Self.find(call, $0) }, call)])
             },
             Route("DELETE", "\(all)/{id}", Rule("identity:delete_access_rule", or: isOwn)) { call in
-                try database.write(locking: ["user \(call["user"])"]) { rows in
+                try database.write(for: call, locking: ["user \(call["user"])"]) { rows in
                     _ = try Self.find(call, rows)
                     let isUsed = try rows.row(
                         "SELECT 1 FROM application_credential_rule WHERE rule_id = ?", [.text(call["id"])])
                     guard isUsed == nil else {
                         throw Fault(403, "An application credential has the access rule \(call["id"]).")
                     }
-                    return try rows.run("DELETE FROM access_rule WHERE id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM access_rule WHERE id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
         ]
     }

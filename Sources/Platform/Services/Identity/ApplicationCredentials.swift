@@ -29,11 +29,11 @@ struct ApplicationCredentials: Sendable {
                 guard call.caller?.program != .restricted else {
                     throw Fault.forbidden("identity:delete_application_credential")
                 }
-                try database.write(locking: ["user \(call["user"])"]) { rows in
+                return try database.write(for: call, locking: ["user \(call["user"])"]) { rows in
                     _ = try find(call, rows)
-                    return try rows.run("DELETE FROM application_credential WHERE id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM application_credential WHERE id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
         ]
     }
@@ -121,7 +121,7 @@ struct ApplicationCredentials: Sendable {
         }
         let hash = try hashes.make(secret)
         let id = try Resources.makeID()
-        return try database.write(locking: ["user \(caller.user.id)"]) { rows in
+        return try database.write(for: call, locking: ["user \(caller.user.id)"]) { rows in
             let existing = try rows.row(
                 """
                 SELECT count(*) AS count, sum(length(description)) AS size FROM application_credential

@@ -98,7 +98,7 @@ struct Assignments: Sendable {
     }
 
     private func add(_ call: Call, _ grant: Grant) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             try expect(call, grant, rows)
             let isForeign = """
                 SELECT 1 FROM role WHERE id = ? AND domain_id IS NOT NULL
@@ -129,7 +129,7 @@ struct Assignments: Sendable {
     }
 
     private func remove(_ call: Call, _ grant: Grant) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let removed = try rows.run(
                 "DELETE FROM assignment WHERE \(Self.isGrant) AND role_id = ?",
                 grant.values(call) + [.text(call["role"])])
@@ -319,7 +319,7 @@ struct Assignments: Sendable {
     }
 
     private func imply(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let (prior, implied) = try expectRoles(call, rows)
             guard call["prior"] != call["implied"] else { throw Fault.invalid("A role can't imply itself.") }
             let domains = try ["prior", "implied"].map {
@@ -340,7 +340,7 @@ struct Assignments: Sendable {
     }
 
     private func unimply(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let removed = try rows.run(
                 "DELETE FROM implied_role WHERE prior = ? AND implied = ?",
                 [.text(call["prior"]), .text(call["implied"])])

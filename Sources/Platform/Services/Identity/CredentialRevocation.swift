@@ -29,11 +29,11 @@ struct CredentialRevocation: Sendable {
             throw Fault.missing("application credential", call["id"])
         }
         guard hashes.isRight(secret, for: hash) else { throw Fault.forbidden(Self.action) }
-        try database.write(locking: ["user \(call["user"])"]) { rows in
+        return try database.write(for: call, locking: ["user \(call["user"])"]) { rows in
             if let pair { try credentials.deletePair(pair.access, of: call["user"], knowing: pair.secret, rows) }
-            return try rows.run("DELETE \(own)", ids)
+            try rows.run("DELETE \(own)", ids)
+            return .done
         }
-        return .done
     }
 
     private static func keyPair(in body: JSONValue) throws -> (access: String, secret: String)? {

@@ -43,11 +43,11 @@ struct Credentials: Sendable {
             },
             Route("PATCH", "/v3/credentials/{id}", .anybody("identity:update_credential"), update),
             Route("DELETE", "/v3/credentials/{id}", .anybody("identity:delete_credential")) { call in
-                try database.write(locking: [lock(call)]) { rows in
+                try database.write(for: call, locking: [lock(call)]) { rows in
                     _ = try find(call, rows)
-                    return try rows.run("DELETE FROM credential WHERE id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM credential WHERE id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
             Route("GET", pairs, Rule("identity:ec2_list_credentials", or: isOwn), listPairs),
             Route("POST", pairs, Rule("identity:ec2_create_credential", or: isOwn), createPair),
@@ -55,11 +55,11 @@ struct Credentials: Sendable {
                 Reply(200, ["credential": pair(try database.read { try findPair(call, $0) }, call)])
             },
             Route("DELETE", "\(pairs)/{access}", Rule("identity:ec2_delete_credential", or: isOwn)) { call in
-                try database.write(locking: ["user \(call["user"])"]) { rows in
+                try database.write(for: call, locking: ["user \(call["user"])"]) { rows in
                     let id = try findPair(call, rows)["id"]
-                    return try rows.run("DELETE FROM credential WHERE id = ?", [id])
+                    try rows.run("DELETE FROM credential WHERE id = ?", [id])
+                    return .done
                 }
-                return .done
             },
         ]
     }
@@ -117,7 +117,7 @@ struct Credentials: Sendable {
             }
             id = Self.id(of: access)
         }
-        return try database.write(locking: ["user \(user)"]) { rows in
+        return try database.write(for: call, locking: ["user \(user)"]) { rows in
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(user)]) != nil else {
                 throw Fault.missing("user", user)
             }
@@ -192,7 +192,7 @@ struct Credentials: Sendable {
 
     private func update(_ call: Call) throws -> Reply {
         let credential = try call.object("credential")
-        return try database.write(locking: [lock(call)]) { rows in
+        return try database.write(for: call, locking: [lock(call)]) { rows in
             let present = try view(try find(call, rows), call)
             let wanted = present.with(credential.members ?? [])
             guard let type = wanted["type"]?.string, let blob = wanted["blob"]?.string, blob.utf8.count <= 65_535,
@@ -283,7 +283,7 @@ struct Credentials: Sendable {
             throw Fault.invalid("'tenant_id' is a required property")
         }
         let (access, secret) = (try Resources.makeID(), try Resources.makeID())
-        return try database.write(locking: ["user \(call["user"])"]) { rows in
+        return try database.write(for: call, locking: ["user \(call["user"])"]) { rows in
             // The user needs no role yet: `signer` looks up the roles each time the pair is used.
             _ = try Resources(kind: .user, database: database).find(call["user"], rows)
             _ = try Resources(kind: .project, database: database).find(project, rows)

@@ -24,6 +24,7 @@ extension IdentityService {
         let everyone = "SELECT id FROM project UNION SELECT id FROM user UNION SELECT id FROM user_group"
         try merge.define("former", as: merge.texts(everyone))
         try merge.usePresent(["shared_key", "database_owner"])
+        try restoration.keepWork(in: merge)
         if try merge.rows.row("SELECT 1 FROM present.endpoint LIMIT 1") != nil {
             try merge.usePresent(["service", "endpoint", "own_service"])
         }

@@ -8,6 +8,8 @@ package import Throttling
 /// The identity API of OpenStack (Keystone v3): users, projects, roles, tokens, the catalog.
 package final class IdentityService: Sendable {
     let database: Database
+    /// The events of its changes.
+    package let outbox: AddedOutbox
     let authentication: Authentication
     let credentials: Credentials
     let hashes: PasswordHashes
@@ -23,16 +25,20 @@ package final class IdentityService: Sendable {
     ///   - ask: has identity providers answer questions.
     ///   - ledger: learns which credentials are made and used.
     ///   - storeUsers: they sign in here too.
+    ///   - host: names this node in events.
+    ///   - world: gives events their ids and times.
     ///   - now: seconds since 1970.
     package init(
         path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
         ledger: CredentialLedger = CredentialLedger(),
         encryptsHashes: @escaping @Sendable () -> Bool = { true },
         storeUsers: UserDirectory? = nil, signIns: SignInThrottle? = nil, trustedNow: (@Sendable () -> Int64)? = nil,
+        host: String = "local", world: World = .system(),
         now: @escaping @Sendable () -> Int64
     ) throws {
         let trustedNow = trustedNow ?? now
         database = try Database(path: path, migrations: Schema.migrations)
+        outbox = AddedOutbox(of: "identity", on: host, in: database, world)
         self.secrets = secrets
         makers = CredentialMakers(ledger: ledger, now: now)
         credentials = Credentials(database: database, keys: secrets, makers: makers, storeUsers: storeUsers, now: now)
@@ -41,7 +47,7 @@ package final class IdentityService: Sendable {
         authentication = Authentication(
             database: database, keys: keys,
             passwords: Passwords(database: database, credentials: credentials, hashes: hashes, throttle: throttle, now: now),
-            oauth: OAuthTokens(database: database, secrets: secrets, trustedNow: trustedNow, now: now),
+            oauth: OAuthTokens(database: database, outbox: outbox, secrets: secrets, trustedNow: trustedNow, now: now),
             directories: Directories(database: database, secrets: secrets, now: now),
             storeUsers: StoreUsers(storeUsers, database: database, throttle: throttle, now: now),
             ledger: ledger, trustedNow: trustedNow)
@@ -78,7 +84,9 @@ package final class IdentityService: Sendable {
             service.owners[key] = .row(database, table: table, column: nil)
         }
         service.isAudited = { [changes = service.isAudited] in changes($0) || Credentials.showsSecrets($0) }
-        service.events = IdentityEvents(now: authentication.now).events
+        service.recordEvents = { [outbox, events = IdentityEvents(now: authentication.now)] route, call, reply, rows in
+            try outbox.add(events.events(route, call, reply), in: rows)
+        }
         service.slowQueue = { [authentication] in try authentication.directories.queue(for: $0, $1) }
         return service
     }

@@ -22,12 +22,12 @@ struct Limits: Sendable {
             },
             Route("PATCH", "\(registered)/{id}", Rule("identity:update_registered_limit"), updateRegistered),
             Route("DELETE", "\(registered)/{id}", Rule("identity:delete_registered_limit")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     _ = try Self.findRegistered(call["id"], rows)
                     try Self.expectUnused(call["id"], rows)
-                    return try rows.run("DELETE FROM registered_limit WHERE id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM registered_limit WHERE id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
             Route("GET", "\(limits)/model", .anybody("identity:get_limit_model")) { _ in
                 Reply(
@@ -47,11 +47,11 @@ struct Limits: Sendable {
             },
             Route("PATCH", "\(limits)/{id}", Rule("identity:update_limit"), update),
             Route("DELETE", "\(limits)/{id}", Rule("identity:delete_limit")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     _ = try find(call, rows)
-                    return try rows.run("DELETE FROM project_limit WHERE id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM project_limit WHERE id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
         ]
     }
@@ -90,7 +90,7 @@ struct Limits: Sendable {
 
     private func register(_ call: Call) throws -> Reply {
         let wanted = try Self.objects("registered_limits", call)
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let made = try wanted.map { object in
                 let id = try Resources.makeID()
                 let place = try Self.place(object, rows)
@@ -109,7 +109,7 @@ struct Limits: Sendable {
 
     private func updateRegistered(_ call: Call) throws -> Reply {
         let change = try call.object("registered_limit")
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let present = Self.registered(try Self.findRegistered(call["id"], rows), call)
             let names = ["service_id", "region_id", "resource_name"]
             if names.contains(where: { change[$0] != nil && change[$0] != present[$0] }) {
@@ -197,7 +197,7 @@ struct Limits: Sendable {
 
     private func create(_ call: Call) throws -> Reply {
         let wanted = try Self.objects("limits", call)
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let made = try wanted.map { object in
                 let (project, domain) = (object[nonEmpty: "project_id"]?.string, object[nonEmpty: "domain_id"]?.string)
                 guard let owner = project ?? domain, project == nil || domain == nil else {
@@ -231,7 +231,7 @@ struct Limits: Sendable {
 
     private func update(_ call: Call) throws -> Reply {
         let change = try call.object("limit")
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let object = Self.limit(try find(call, rows), call).with(change.members ?? [])
             try rows.run(
                 "UPDATE project_limit SET resource_limit = ?, description = ? WHERE id = ?",

@@ -153,7 +153,7 @@ struct People: Sendable {
         call.noteUser(Caller.Named(id: call["id"], name: try known.value("name")))
         let hash = try Self.hash(new, passwords.hashes)
         try passwords.expectNew(new.string ?? "", known)
-        return try database.write(locking: ["user \(call["id"])"]) { rows in
+        return try database.write(for: call, locking: ["user \(call["id"])"]) { rows in
             guard let present = try passwords.hashes.user(call["id"], stillWith: known.text("password"), rows) else {
                 throw Fault.unauthorized
             }
@@ -174,7 +174,7 @@ struct People: Sendable {
     // MARK: Members
 
     private func join(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             _ = try groups.find(call["id"], rows)
             _ = try users.find(call["user"], rows)
             try Delegations.removeUseless(of: call["user"], rows, now: now())
@@ -193,7 +193,7 @@ struct People: Sendable {
     }
 
     private func leave(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let removed = try rows.run(
                 "DELETE FROM membership WHERE user_id = ? AND group_id = ?", [.text(call["user"]), .text(call["id"])])
             guard removed > 0 else { throw Fault.missing("user in group", call["user"]) }

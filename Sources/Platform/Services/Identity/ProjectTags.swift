@@ -14,18 +14,19 @@ struct ProjectTags: Sendable {
         return [
             Route("GET", all, Rule("identity:list_project_tags") { $0.project?.id == $1["id"] || $0.mayRead }, list),
             Route("PUT", all, Rule("identity:update_project_tags")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     try expectChangeable(call, rows)
                     try Self.store(call["id"], call.body, rows)
+                    return .done
                 }
                 return try list(call)
             },
             Route("DELETE", all, Rule("identity:delete_project_tags")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     try expectChangeable(call, rows)
-                    return try rows.run("DELETE FROM project_tag WHERE project_id = ?", [.text(call["id"])])
+                    try rows.run("DELETE FROM project_tag WHERE project_id = ?", [.text(call["id"])])
+                    return .done
                 }
-                return .done
             },
             Route("GET", "\(all)/{tag}", Rule("identity:get_project_tag") { $0.project?.id == $1["id"] || $0.mayRead })
             {
@@ -35,22 +36,23 @@ struct ProjectTags: Sendable {
                 return .done
             },
             Route("PUT", "\(all)/{tag}", Rule("identity:create_project_tag")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     try expectChangeable(call, rows)
                     let tags = try Self.tags(of: call["id"], rows) + [call["tag"]]
                     try Self.store(call["id"], ["tags": .array(tags.map { .string($0) })], rows)
+                    let location = "\(call.base)/v3/projects/\(call["id"])/tags/\(call["tag"])"
+                    return Reply(201, headers: [("Location", location)])
                 }
-                return Reply(201, headers: [("Location", "\(call.base)/v3/projects/\(call["id"])/tags/\(call["tag"])")])
             },
             Route("DELETE", "\(all)/{tag}", Rule("identity:delete_project_tag")) { call in
-                let removed = try database.write { rows in
+                try database.write(for: call) { rows in
                     try expectChangeable(call, rows)
-                    return try rows.run(
+                    let removed = try rows.run(
                         "DELETE FROM project_tag WHERE project_id = ? AND tag = ?",
                         [.text(call["id"]), .text(call["tag"])])
+                    guard removed > 0 else { throw Fault.missing("project tag", call["tag"]) }
+                    return .done
                 }
-                guard removed > 0 else { throw Fault.missing("project tag", call["tag"]) }
-                return .done
             },
         ]
     }

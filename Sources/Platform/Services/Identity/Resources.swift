@@ -49,7 +49,7 @@ struct Resources: Sendable {
     func create(_ call: Call) throws -> Reply {
         let object = try call.object(kind.singular)
         let prepared = try prepare(object)
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             var columns = try columns(of: object, isNew: true)
             columns.merge(prepared) { $1 }
             columns["id"] = .text(try Self.makeID())
@@ -84,7 +84,7 @@ struct Resources: Sendable {
     func update(_ call: Call) throws -> Reply {
         let object = try call.object(kind.singular)
         let prepared = try prepare(object)
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let id = call["id"]
             let present = try find(id, rows)
             var columns = try columns(of: object, isNew: false, present: present)
@@ -107,7 +107,7 @@ struct Resources: Sendable {
     }
 
     func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let id = call["id"]
             let present = try find(id, rows)
             if kind.mayBeImmutable { try ImmutableOption.expectNone(present, nil) }

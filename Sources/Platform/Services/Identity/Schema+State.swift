@@ -26,5 +26,6 @@ extension Schema {
         StateTables("project_endpoint", "project_endpoint_group", owner: .project(), .recovered),
         // No token of the lost cloud is valid in the new one.
         StateTables("revocation", "shared_key", "own_service", "database_owner", owner: .cloud, .madeAgain),
+        StateTables(AddedOutbox.table, owner: .cloud, .madeAgain),
     ]
 }

@@ -1,3 +1,5 @@
+import PlatformKit
+
 /// The tables. Scripts that were released are never changed: others follow them.
 enum Schema {
     static let migrations = [
@@ -238,5 +240,6 @@ enum Schema {
         SharedKeys.migration,
         DirectoryCopy.migration,
         DeletedProjects.migration,
+        AddedOutbox.migration,
     ]
 }

@@ -227,7 +227,9 @@ struct Trusts: Sendable {
             try makers.add(id, user: caller.user.id, project: project, madeBy: caller.credential, rows)
             for role in roles { try rows.run("INSERT INTO trust_role VALUES (?, ?)", [.text(id), .text(role)]) }
             let row = try rows.row("SELECT * FROM trust WHERE id = ?", [.text(id)])
-            return Reply(201, ["trust": try row.map { try view($0, call, rows) } ?? .null])
+            let reply = Reply(201, ["trust": try row.map { try view($0, call, rows) } ?? .null])
+            try call.recordEvents(reply, rows)
+            return reply
         }
     }
 
@@ -264,7 +266,7 @@ struct Trusts: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write(locking: ["trust \(call["id"])"]) { rows in
+        try database.write(for: call, locking: ["trust \(call["id"])"]) { rows in
             let trust = try find(call, rows, isUsedUp: true)
             // Services give back what they no longer need, with the trust itself, and take back what they have passed on of it.
             let known = [call["id"], trust.text("redelegated_trust_id")]

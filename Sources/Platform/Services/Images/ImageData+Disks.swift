@@ -26,14 +26,15 @@ extension ImageData {
                 throw ImageSignature.failure("a snapshot of a disk cannot have a signature")
             }
             try expect(upload, for: call["id"], rows)
+            try ImageEvents(images: images).record(["image.prepare"], of: call["id"], rows)
         }
-        for event in ImageEvents(images: images).events(["image.prepare"], call["id"]) { call.tell(event) }
         do {
             try withLibrary(of: upload) { try $0.snapshot(disk.id, as: upload.name) }
             let (reader, layout) = try open(upload)
             let found = Found(size: layout.fileSize, virtualSize: reader.size)
-            try images.database.write(locking: [Image.lock(call["id"])]) {
-                try finish(call["id"], upload, way, found, $0)
+            try images.database.write(locking: [Image.lock(call["id"])]) { rows in
+                try finish(call["id"], upload, way, found, rows)
+                try ImageEvents(images: images).record(["image.upload", "image.activate"], of: call["id"], rows)
             }
         } catch {
             discard(upload)

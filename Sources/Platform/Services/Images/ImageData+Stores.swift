@@ -11,7 +11,7 @@ extension ImageData {
             throw Fault.conflict("The selected store \(call["store"].prefix(100)) is not available on this node.")
         }
         try backends.adopt(in: images.database)
-        return try images.database.write(locking: [Image.lock(call["id"])]) { rows in
+        return try images.database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             guard image.status == "active", !image.isAwaited else {
                 throw Fault.conflict("The image is to be active and no import under way: it is \(image.status).")

@@ -81,17 +81,21 @@ struct ImageData: Sendable {
         guard let pipe = call.pipe else { throw Fault(500, "An unexpected error happened.", detail: "no body") }
         let upload = try Upload.make(in: store)
         defer { uploads?.end(upload.name) }
+        let events = ImageEvents(images: images)
         let format = try database.write(locking: [Image.lock(call["id"])]) { rows in
             let format = try begin(call, way, rows)
             try expect(upload, for: call["id"], rows)
+            if way.state == .there { try events.record(["image.prepare"], of: call["id"], rows) }
             return format
         }
-        let events = ImageEvents(images: images)
-        if way.state == .there { for event in events.events(["image.prepare"], call["id"]) { call.tell(event) } }
         do {
             let found = try take(
                 verifying(call["id"], for: call)(pipe.next), as: upload, format, expected: call.header("x-openstack-image-size"))
-            try database.write(locking: [Image.lock(call["id"])]) { try finish(call["id"], upload, way, found, $0) }
+            try database.write(locking: [Image.lock(call["id"])]) { rows in
+                try finish(call["id"], upload, way, found, rows)
+                let types = way.state == .there ? ["image.upload", "image.activate"] : ["image.stage"]
+                try events.record(types, of: call["id"], rows)
+            }
         } catch {
             discard(upload)
             let error = error is Lease.Lost ? Self.takenOver : error
@@ -374,8 +378,8 @@ struct ImageData: Sendable {
 
     private static func name(_ upload: Upload, _ number: Int) -> String { "\(upload.name)/\(number)" }
 
-    /// Deletes an image, and returns the event to publish. Its row stays, because ids are never used again.
-    func delete(_ image: Image, _ rows: SQLConnection) throws -> Event {
+    /// Deletes an image. Its row stays, because ids are never used again.
+    func delete(_ image: Image, _ rows: SQLConnection) throws {
         for upload in image.locations.compactMap(\.upload) {
             try abandon(upload, size: image.row.integer("size") ?? 0, rows)
         }
@@ -383,7 +387,7 @@ struct ImageData: Sendable {
             try rows.run("DELETE FROM \(table) WHERE image_id = ?", [.text(image.id)])
         }
         try rows.run("UPDATE image SET is_deleted = 1, name = NULL WHERE id = ?", [.text(image.id)])
-        return ImageEvents(images: images).deletion(of: image)
+        try ImageEvents(images: images).recordDeletion(of: image, rows)
     }
 
     /// Notes that the bytes of an image are to go, `size` of them.

@@ -6,30 +6,26 @@ import SQL
 struct ImageEvents: Sendable {
     let images: ImageStore
 
-    /// By what policies call the operation. Of a deletion the service tells itself: it knows what there was.
+    /// By what policies call the operation. Creations, uploads and deletions record their own.
     private static let types = [
-        "add_image": ["image.create"], "modify_image": ["image.update"],
-        "upload_image": ["image.upload", "image.activate"], "deactivate": ["image.deactivate"],
-        "reactivate": ["image.reactivate"], "delete_image_location": ["image.update"],
-        "add_member": ["image.member.create"], "modify_member": ["image.member.update"],
-        "delete_member": ["image.member.delete"],
+        "modify_image": "image.update", "deactivate": "image.deactivate", "reactivate": "image.reactivate",
+        "delete_image_location": "image.update", "add_member": "image.member.create",
+        "modify_member": "image.member.update", "delete_member": "image.member.delete",
     ]
 
-    func events(_ route: Route, _ call: Call, _ reply: Reply) -> [Event] {
-        if route.rule.action.contains("_metadef_") { return definitionEvents(route, call, reply) }
-        guard let types = Self.types[route.rule.action], let id = reply.body?["id"]?.string ?? call.parameters["id"]
-        else { return [] }
-        guard !types[0].hasPrefix("image.member") else {
-            let member = reply.body?["member_id"] ?? .string(call["member"])
-            let payload = document(reply.body, isDeleted: route.method == "DELETE").with([
-                JSONMember("image_id", .string(id)), JSONMember("member_id", member),
-            ])
-            return [Event(types[0], payload)]
-        }
-        // Staged bytes make no image yet.
-        let isStaged = route.path.hasSuffix("/stage")
-        return events(isStaged ? ["image.stage"] : types, id)
+    /// Records the events of a request.
+    func record(_ route: Route, _ call: Call, _ reply: Reply, _ rows: SQLConnection) throws {
+        if route.rule.action.contains("_metadef_") { return try record(definitionEvents(route, call, reply), rows) }
+        guard let type = Self.types[route.rule.action] else { return }
+        guard type.hasPrefix("image.member") else { return try record([type], of: call["id"], rows) }
+        let member = reply.body?["member_id"] ?? .string(call["member"])
+        let payload = document(reply.body, isDeleted: route.method == "DELETE").with([
+            JSONMember("image_id", .string(call["id"])), JSONMember("member_id", member),
+        ])
+        try record([Event(type, payload)], rows)
     }
+
+    func record(_ events: [Event], _ rows: SQLConnection) throws { try images.outbox?.add(events, in: rows) }
 
     /// What was answered, without what only clients need.
     private func document(_ body: JSONValue?, isDeleted: Bool) -> JSONValue {
@@ -44,14 +40,16 @@ struct ImageEvents: Sendable {
 
     // MARK: Images
 
-    /// - Parameter types: of what has happened to the image.
-    func events(_ types: [String], _ id: String) -> [Event] {
-        let image = try? images.database.read { try images.image(id, $0) }
-        return image.map { image in types.map { Event($0, Self.payload(image, deletedAt: nil)) } } ?? []
+    /// Records what has happened to an image, unless that has been deleted.
+    func record(_ types: [String], of id: String, _ rows: SQLConnection) throws {
+        guard let image = try images.image(id, rows) else { return }
+        try record(types.map { Event($0, Self.payload(image, deletedAt: nil)) }, rows)
     }
 
-    /// Of an image that is going to be deleted.
-    func deletion(of image: Image) -> Event { Event("image.delete", Self.payload(image, deletedAt: images.now())) }
+    /// `image` is as it was before.
+    func recordDeletion(of image: Image, _ rows: SQLConnection) throws {
+        try record([Event("image.delete", Self.payload(image, deletedAt: images.now()))], rows)
+    }
 
     /// As with Glance, it is a sentence.
     func failedUpload(of id: String, _ error: any Error) -> Event {

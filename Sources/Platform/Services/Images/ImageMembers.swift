@@ -60,7 +60,7 @@ struct ImageMembers: Sendable {
         guard let member = call.body["member"]?.string, (1...255).contains(member.unicodeScalars.count) else {
             throw Fault.invalid("'member' is the id of a project.")
         }
-        return try images.database.write(locking: [Image.lock(call["id"])]) { rows in
+        return try images.database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             try Self.expectShared(image)
             let count = try rows.row("SELECT count(*) AS n FROM member WHERE image_id = ?", [.text(image.id)])
@@ -85,7 +85,7 @@ struct ImageMembers: Sendable {
         guard let status = call.body["status"]?.string, ["pending", "accepted", "rejected"].contains(status) else {
             throw Fault.invalid("status is pending, accepted or rejected.")
         }
-        return try images.database.write(locking: [Image.lock(call["id"])]) { rows in
+        return try images.database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             try Self.expectShared(try find(call, rows).image)
             guard let caller = call.caller, caller.isAdmin || caller.project?.id == call["member"] else {
                 throw Fault(403, "Only the member itself can accept or reject the image.")
@@ -98,7 +98,7 @@ struct ImageMembers: Sendable {
     }
 
     private func remove(_ call: Call) throws -> Reply {
-        try images.database.write(locking: [Image.lock(call["id"])]) { rows in
+        try images.database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             try Self.expectShared(image)
             let removed = try rows.run(

@@ -9,6 +9,8 @@ struct ImageStore: Sendable {
     let backends: ImageBackends
     /// `nil`: properties are for everybody who may change the image.
     var protections: PropertyProtections?
+    /// `nil` outside the service, where nothing is changed that has an event.
+    var outbox: AddedOutbox?
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 

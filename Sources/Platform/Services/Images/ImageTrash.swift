@@ -27,7 +27,6 @@ struct ImageTrash: Sendable {
 
     let data: ImageData
     let world: World
-    let tell: @Sendable (Event) -> Void
 
     private var images: ImageStore { data.images }
 
@@ -37,16 +36,14 @@ struct ImageTrash: Sendable {
                 try data.abandon(ImageData.Upload(store: copy.store, name: copy.upload), size: Int64(item.bytes), rows)
             }
         } restore: { item, name, call in
-            let view = try images.database.write(locking: [Image.lock(item.resourceID), TrashItem.lock(item.id)]) {
+            try images.database.write(locking: [Image.lock(item.resourceID), TrashItem.lock(item.id)]) {
                 try restore(item.id, as: name, call, $0)
             }
-            ImageEvents(images: images).events(["image.create", "image.activate"], item.resourceID).forEach(tell)
-            return view
         }
     }
 
-    /// Deletes an image, and keeps one that has data in the trash. Returns the event to publish.
-    func delete(_ image: Image, _ call: Call, _ rows: SQLConnection) throws -> Event {
+    /// Deletes an image, and keeps one that has data in the trash.
+    func delete(_ image: Image, _ call: Call, _ rows: SQLConnection) throws {
         guard world.isUpgradeFinished(), ["active", "deactivated"].contains(image.status) else {
             return try data.delete(image, rows)
         }
@@ -69,7 +66,7 @@ struct ImageTrash: Sendable {
             ).stored
         try item.insert(in: rows)
         for copy in copies { try ImageLocation.remove(copy.store, of: image.id, rows) }
-        return try data.delete(Image(image.row, rows, images.backends), rows)
+        try data.delete(Image(image.row, rows, images.backends), rows)
     }
 
     private func restore(_ id: TrashItemID, as name: String?, _ call: Call, _ rows: SQLConnection) throws
@@ -102,6 +99,7 @@ struct ImageTrash: Sendable {
             "UPDATE image SET is_deleted = 0, name = ?, visibility = ?, updated_at = ? WHERE id = ?",
             [SQLValue(name ?? item.name), isDemoted ? "private" : row["visibility"], .integer(images.now()), image])
         try item.delete(in: rows)
+        try ImageEvents(images: images).record(["image.create", "image.activate"], of: item.resourceID, rows)
         let notes = isDemoted ? ["It is private now, because an administrator has deleted it."] : []
         return TrashRestoreView(kind: .image, resourceID: item.resourceID, name: name ?? item.name, notes: notes)
     }

@@ -15,7 +15,8 @@ package struct ImagesService: Sendable {
     private let caching: ImageCaching?
     private let mirror: @Sendable () -> String?
     private var backends: ImageBackends { images.backends }
-    private let tell: @Sendable (Event) -> Void
+    /// The events of its changes.
+    package let outbox: AddedOutbox
     private let caller: @Sendable (_ token: String) throws -> Caller?
 
     /// - Parameters:
@@ -32,7 +33,7 @@ package struct ImagesService: Sendable {
     ///   - cache: for images that are read often.
     ///   - protections: of properties; `nil`: there are none.
     ///   - limit: how much of a resource such as `image_count_total` a project may have; `nil`: any.
-    ///   - tell: is given what happens later than the answer to a request.
+    ///   - host: names this node in events.
     ///   - caller: who has a token.
     ///   - now: seconds since 1970.
     package init(
@@ -43,14 +44,14 @@ package struct ImagesService: Sendable {
         mirror: @escaping @Sendable () -> String? = { nil }, keyManager: @escaping @Sendable () -> LocalService? = { nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
         limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
-        tell: @escaping @Sendable (Event) -> Void = { _ in },
+        host: String = "local",
         caller: @escaping @Sendable (_ token: String) throws -> Caller?,
         now: @escaping @Sendable () -> Int64
     ) throws {
+        let database = try Database(path: path, migrations: Schema.migrations)
+        outbox = AddedOutbox(of: "image", on: host, in: database, world)
         images = ImageStore(
-            database: try Database(path: path, migrations: Schema.migrations), backends: ImageBackends(stores),
-            protections: protections, now: now
-        )
+            database: database, backends: ImageBackends(stores), protections: protections, outbox: outbox, now: now)
         var data = ImageData(images: images, limits: ImageLimits(limit: limit))
         let leases = try Leases(database: images.database, node: node, world: world)
         data.uploads = OpenUploads(leases)
@@ -63,15 +64,14 @@ package struct ImagesService: Sendable {
             caching = nil
         }
         self.data = data
-        trash = ImageTrash(data: data, world: world, tell: tell)
+        trash = ImageTrash(data: data, world: world)
         imports = ImageImport(
             data: data, tasks: ImageTasks(images: images), downloads: pages,
             workflows: Operations(database: images.database, leases: leases, world: world, work: work, logger: logger),
-            services: services, tell: tell)
+            services: services)
         try data.discardAbandonedUploads(always: true)
         try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()
         self.mirror = mirror
-        self.tell = tell
         self.caller = caller
     }
 
@@ -85,7 +85,7 @@ package struct ImagesService: Sendable {
     ///
     /// - Parameter goesOn: asked before each object.
     package func sweep(while goesOn: () -> Bool) throws {
-        for event in try imports.tasks.sweep() { tell(event) }
+        try imports.tasks.sweep()
         try backends.adopt(in: database)
         try caching?.goOn()
         // Neither waits for what keeps the other from succeeding.
@@ -102,7 +102,7 @@ package struct ImagesService: Sendable {
         ) { fault, title in
             ["code": .string("\(fault.status) \(title)"), "message": .string(fault.message), "title": .string(title)]
         }
-        service.events = ImageEvents(images: images).events
+        service.recordEvents = ImageEvents(images: images).record(_:_:_:_:)
         let image = ResourceOwner.row(images.database, table: "image", column: "owner")
         let namespace = ResourceOwner.row(images.database, table: "namespace", id: "name", column: "owner")
         service.owners = ["images": image, "stores": image, "namespaces": namespace, "owner": .project]
@@ -179,7 +179,11 @@ package struct ImagesService: Sendable {
     // MARK: Images
 
     private func create(_ call: Call) throws -> Reply {
-        let image = try database.write(locking: []) { try make(call, $0) }
+        let image = try database.write(locking: []) { rows in
+            let image = try make(call, rows)
+            try ImageEvents(images: images).record(["image.create"], of: image.id, rows)
+            return image
+        }
         var reply = Reply(201, images.view(image, call), headers: [("Location", "\(call.base)/v2/images/\(image.id)")])
         reply.headers.append(("OpenStack-image-import-methods", imports.methods.joined(separator: ",")))
         if backends.areSeveral {
@@ -249,7 +253,7 @@ package struct ImagesService: Sendable {
         guard let steps = call.body.array, steps.count <= Self.mostSteps else {
             throw Fault.invalid("Request body must be a JSON array of operation objects, \(Self.mostSteps) at most.")
         }
-        return try database.write(locking: [Image.lock(call["id"])]) { rows in
+        return try database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             for step in steps {
                 // Each sees what the one before has changed.
                 let image = try images.find(call, .change, rows)
@@ -272,7 +276,7 @@ package struct ImagesService: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        let event = try database.write(locking: [Image.lock(call["id"])]) { rows in
+        try database.write(locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             guard !image.row.bool("protected") else {
                 throw Fault(403, "Image \(image.id) is protected and cannot be deleted.")
@@ -282,15 +286,14 @@ package struct ImagesService: Sendable {
             try rows.run(
                 "UPDATE image SET import_error = ? WHERE id = ?",
                 [problem.map { .text(String($0.prefix(1000))) } ?? .null, .text(image.id)])
-            return try trash.delete(image, call, rows)
+            try trash.delete(image, call, rows)
         }
-        tell(event)
         data.cache?.remove(call["id"])
         return .done
     }
 
     private func act(_ call: Call, from: String, to: String) throws -> Reply {
-        try database.write(locking: [Image.lock(call["id"])]) { rows in
+        try database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             guard [from, to].contains(image.status) else {
                 throw Fault(403, "Not allowed to change the status of an image from \(image.status) to \(to).")
@@ -310,7 +313,7 @@ package struct ImagesService: Sendable {
     // MARK: Tags
 
     private func addTag(_ call: Call) throws -> Reply {
-        try database.write(locking: [Image.lock(call["id"])]) { rows in
+        try database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             let tags = Set(image.tags).union([call["tag"]])
             try images.set(
@@ -320,7 +323,7 @@ package struct ImagesService: Sendable {
     }
 
     private func removeTag(_ call: Call) throws -> Reply {
-        try database.write(locking: [Image.lock(call["id"])]) { rows in
+        try database.write(for: call, locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             let removed = try rows.run(
                 "DELETE FROM tag WHERE image_id = ? AND tag = ?", [.text(image.id), .text(call["tag"])])

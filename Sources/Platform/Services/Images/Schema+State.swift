@@ -9,6 +9,6 @@ extension Schema {
         StateTables("definition", owner: .row(of: "namespace"), .recovered),
         TrashItem.state,
         StateTables("task", owner: .project("owner"), .madeAgain),
-        StateTables("leftover", "stock", "workflow", "lease", owner: .cloud, .madeAgain),
+        StateTables("leftover", "stock", "workflow", "lease", AddedOutbox.table, owner: .cloud, .madeAgain),
     ]
 }

@@ -96,5 +96,6 @@ enum Schema {
         """,
         Operations.waitsMigration,
         TrashItem.migration,
+        AddedOutbox.migration,
     ]
 }

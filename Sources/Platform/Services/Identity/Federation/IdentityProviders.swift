@@ -24,7 +24,7 @@ struct IdentityProviders: Sendable {
             Route("PUT", "\(protocols)/{id}", Rule("identity:create_protocol"), createProtocol),
             Route("PATCH", "\(protocols)/{id}", Rule("identity:update_protocol"), updateProtocol),
             Route("DELETE", "\(protocols)/{id}", Rule("identity:delete_protocol")) { call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     _ = try findProtocol(call, rows)
                     try removeUsers(of: call["idp"], protocol: call["id"], rows)
                     try rows.run(
@@ -230,7 +230,7 @@ struct IdentityProviders: Sendable {
 
     private func createProtocol(_ call: Call) throws -> Reply {
         try Self.checkID(call["id"])
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             _ = try providers.find(call["idp"], rows)
             let columns = try columns(call, rows)
             do throws(SQLFailure) {
@@ -248,7 +248,7 @@ struct IdentityProviders: Sendable {
     }
 
     private func updateProtocol(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let present = try findProtocol(call, rows)
             var columns = try columns(call, rows)
             if call.body["protocol"]?["remote_id_attribute"] == nil { columns[1] = present["remote_id_attribute"] }

@@ -9,6 +9,7 @@ import Synchronization
 /// A program is a consumer. It asks for a request token, a user authorizes that for some of his roles in a project, and the program exchanges it for an access token.
 final class OAuthTokens: Sendable {
     private let database: Database
+    private let outbox: AddedOutbox
     /// Seal what is stored.
     private let secrets: FernetKeys
     /// Seconds since 1970.
@@ -23,11 +24,12 @@ final class OAuthTokens: Sendable {
     private static let place = "/v3/OS-OAUTH1"
 
     init(
-        database: Database, secrets: FernetKeys, trustedNow: @escaping @Sendable () -> Int64,
+        database: Database, outbox: AddedOutbox, secrets: FernetKeys, trustedNow: @escaping @Sendable () -> Int64,
         now: @escaping @Sendable () -> Int64
     ) {
         self.trustedNow = trustedNow
         self.database = database
+        self.outbox = outbox
         self.secrets = secrets
         self.now = now
     }
@@ -52,7 +54,7 @@ final class OAuthTokens: Sendable {
                 Reply(200, ["access_token": view(try database.read { try findAccess(call, $0) }, call)])
             },
             Route("DELETE", "\(tokens)/{id}", Rule("identity:delete_access_token", or: isOwn)) { [self] call in
-                try database.write { rows in
+                try database.write(for: call) { rows in
                     let id = try findAccess(call, rows)["id"]
                     try rows.run("DELETE FROM oauth_token WHERE id = ?", [id])
                     return .done
@@ -161,6 +163,8 @@ final class OAuthTokens: Sendable {
         let (id, secret) = (try Resources.makeID(), try Resources.makeID())
         let expires = now() + (isAccess ? Self.accessLifetime : Self.requestLifetime)
         let sealed = try secrets.seal(Array(secret.utf8), now: now())
+        let event = IdentityEvents(now: now).event(
+            "OS-OAUTH1:\(isAccess ? "access" : "request")_token", "created", id, call)
         try database.write { rows in
             guard try rows.row("SELECT 1 FROM project WHERE id = ? AND is_domain = 0", [.text(project)]) != nil else {
                 throw Fault.missing("project", project)
@@ -175,9 +179,8 @@ final class OAuthTokens: Sendable {
                 "INSERT INTO oauth_token (id, secret, consumer_id, project_id, is_access, expires) VALUES (?, ?, ?, ?, ?, ?)",
                 [.text(id), .text(sealed), .text(consumer), .text(project), SQLValue(isAccess), .integer(expires)])
             try complete(id, rows)
+            try outbox.add([event], in: rows)
         }
-        call.tell(
-            IdentityEvents(now: now).event("OS-OAUTH1:\(isAccess ? "access" : "request")_token", "created", id, call))
         let text = [
             "oauth_token=\(id)", "oauth_token_secret=\(secret)",
             "oauth_expires_at=\(Moment.text(expires, hasFraction: true))",

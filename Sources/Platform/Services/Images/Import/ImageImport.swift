@@ -11,7 +11,6 @@ struct ImageImport: Sendable {
     let workflows: Operations
     /// Where the image service of a region is; `nil`: there is none.
     let services: @Sendable (_ region: String, _ interface: String) throws -> String?
-    let tell: @Sendable (Event) -> Void
 
     private static let longestAddress = 2000
 
@@ -98,8 +97,6 @@ struct ImageImport: Sendable {
 
     /// The second half of an import whose bytes were staged. The answer does not wait for other stores than the one that has them.
     private func finishStaged(_ call: Call, _ targets: Targets) throws -> Reply {
-        var isActive = false
-        var begun: ImportPlan?
         try workflows.begin(locking: [Image.importsLock, Image.lock(call["id"])]) { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "uploading",
@@ -109,29 +106,25 @@ struct ImageImport: Sendable {
                     "An image is imported when its bytes were staged, and this one is \(image.status).")
             }
             let plan = try prepare(call, "glance-direct", image, from: source, targets, rows)
-            begun = plan
-            isActive = plan.keepsSource && (plan.targets.isEmpty || !targets.mustAllSucceed)
+            let isActive = plan.keepsSource && (plan.targets.isEmpty || !targets.mustAllSucceed)
             if isActive {
                 try ImageLocation.set(.there, source, of: image.id, rows)
                 try data.activate(image.id, rows)
             } else {
                 try rows.run("UPDATE image SET status = 'importing' WHERE id = ?", [.text(image.id)])
             }
+            try tasks.announce(Self.beginning, of: plan.task, rows)
+            try announce(["image.prepare", "image.upload"] + (isActive ? ["image.activate"] : []), image.id, rows)
             guard plan.targets.isEmpty else { return ImportWorkflow(imports: self, plan: plan, call: call).workflow }
             try tasks.end(plan.task, nil, rows)
+            try tasks.announce(["task.success"], of: plan.task, rows)
             return nil
-        } recorded: {
-            guard let begun else { return }
-            announce(Self.beginning, task: begun.task)
-            announce(["image.prepare", "image.upload"] + (isActive ? ["image.activate"] : []), call["id"])
-            if begun.targets.isEmpty { announce(["task.success"], task: begun.task) }
         }
         return Reply(202)
     }
 
     /// `copy-image`: further stores get an image that can be used already.
     private func copy(_ call: Call, _ targets: Targets) throws -> Reply {
-        var task: String?
         try workflows.begin(locking: [Image.importsLock, Image.lock(call["id"])]) { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "active", let source = try backends.sorted(image.locations, preferred: nil).first
@@ -145,10 +138,8 @@ struct ImageImport: Sendable {
             }
             guard !others.isEmpty else { return nil }
             let plan = try prepare(call, "copy-image", image, from: source, targets, rows)
-            task = plan.task
+            try tasks.announce(Self.beginning, of: plan.task, rows)
             return ImportWorkflow(imports: self, plan: plan, call: call).workflow
-        } recorded: {
-            if let task { announce(Self.beginning, task: task) }
         }
         return Reply(202)
     }
@@ -174,13 +165,10 @@ struct ImageImport: Sendable {
             targets: others, keepsSource: keepsSource, mustAllSucceed: targets.mustAllSucceed)
     }
 
-    /// Tells others what has happened to an image.
-    func announce(_ types: [String], _ image: String) {
-        for event in ImageEvents(images: data.images).events(types, image) { tell(event) }
+    /// Records what has happened to an image.
+    func announce(_ types: [String], _ image: String, _ rows: SQLConnection) throws {
+        try ImageEvents(images: data.images).record(types, of: image, rows)
     }
-
-    /// The same for a task.
-    func announce(_ types: [String], task: String) { for event in tasks.events(types, task) { tell(event) } }
 
     private static let beginning = ["task.create", "task.run", "task.processing"]
 
@@ -215,11 +203,10 @@ struct ImageImport: Sendable {
         as type: String, _ prepare: (SQLConnection) throws -> Call
     ) throws -> String {
         let targets = targets ?? Targets(stores: [backends.usual])
-        var (task, image) = ("", "")
+        var task = ""
         try workflows.begin(locking: [Image.importsLock]) { rows in
             let call = try prepare(rows)
-            image = call["id"]
-            try rows.lock(Image.lock(image))
+            try rows.lock(Image.lock(call["id"]))
             try data.begin(call, .fetching(copies: targets.stores.count, mustAllSucceed: targets.mustAllSucceed), rows)
             for store in targets.stores { try ImageLocation.expect(store, of: call["id"], rows) }
             task = try tasks.begin(type, call["id"], input, call, rows)
@@ -227,11 +214,11 @@ struct ImageImport: Sendable {
                 task: task, project: call.caller?.project?.id ?? "", image: call["id"], origin: origin,
                 source: targets.stores[0], targets: Array(targets.stores.dropFirst()), keepsSource: true,
                 mustAllSucceed: targets.mustAllSucceed)
-            return ImportWorkflow(imports: self, plan: plan, call: call).workflow
-        } recorded: {
-            announce(Self.beginning, task: task)
+            try tasks.announce(Self.beginning, of: task, rows)
             // These tasks create their image themselves.
-            announce(["import", "catalog_pull"].contains(type) ? ["image.create", "image.prepare"] : ["image.prepare"], image)
+            let creation = ["import", "catalog_pull"].contains(type) ? ["image.create"] : []
+            try announce(creation + ["image.prepare"], call["id"], rows)
+            return ImportWorkflow(imports: self, plan: plan, call: call).workflow
         }
         return task
     }

@@ -60,10 +60,11 @@ struct ImageTasks: Sendable {
         return Reply(200, document.with(page.paths(next: page.marker(after: found))))
     }
 
-    /// What others hear of a task, but for its input: addresses may have secrets in them.
-    func events(_ types: [String], _ id: String) -> [Event] {
-        let row = try? images.database.read { try $0.row("SELECT * FROM task WHERE id = ?", [.text(id)]) }
-        return row.map { row in types.map { Event($0, Self.view(row, without: ["input", "self", "schema"])) } } ?? []
+    /// Records events of a task. They leave out its input, because addresses may have secrets in them.
+    func announce(_ types: [String], of id: String, _ rows: SQLConnection) throws {
+        guard let row = try rows.row("SELECT * FROM task WHERE id = ?", [.text(id)]) else { return }
+        let payload = Self.view(row, without: ["input", "self", "schema"])
+        try ImageEvents(images: images).record(types.map { Event($0, payload) }, rows)
     }
 
     private static func view(_ row: SQLRow, without names: [String]) -> JSONValue {
@@ -142,16 +143,17 @@ struct ImageTasks: Sendable {
     }
 
     /// Forgets some of those that are over for long, and says so.
-    func sweep() throws -> [Event] {
+    func sweep() throws {
         let due = try images.database.read {
             try $0.rows("SELECT id FROM task WHERE expires_at < ? LIMIT \(Self.mostOfAll)", [.integer(images.now())])
         }
-        guard !due.isEmpty else { return [] }
-        let events = due.map { self.events(["task.delete"], $0.text("id") ?? "") }
+        guard !due.isEmpty else { return }
         // Of several nodes, the one that deletes a task reports it.
-        return try images.database.write(locking: ["expired tasks"]) { rows in
-            try zip(due, events).filter { try rows.run("DELETE FROM task WHERE id = ?", [$0.0["id"]]) == 1 }
-                .flatMap { $0.1 }
+        try images.database.write(locking: ["expired tasks"]) { rows in
+            for id in due.compactMap({ $0.text("id") }) {
+                try announce(["task.delete"], of: id, rows)
+                try rows.run("DELETE FROM task WHERE id = ?", [.text(id)])
+            }
         }
     }
 }

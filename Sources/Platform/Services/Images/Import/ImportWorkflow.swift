@@ -49,9 +49,10 @@ struct ImportWorkflow: Sendable {
                 if let call, !origin.properties.isEmpty {
                     try data.images.set(origin.properties, of: plan.image, call, isNew: true, rows)
                 }
+                let activation = way.after == "active" ? ["image.activate"] : []
+                try imports.announce(["image.upload"] + activation, plan.image, rows)
             }
         }
-        imports.announce(way.after == "active" ? ["image.upload", "image.activate"] : ["image.upload"], plan.image)
     }
 
     /// Stores the data, and throws unless it matches its checksum.
@@ -120,24 +121,24 @@ struct ImportWorkflow: Sendable {
     }
 
     private func activate(_ attempt: Attempt) throws {
-        var event = "image.update"
         try attempt.complete { rows in
             let image = try image(rows)
+            let isImporting = image.status == "importing"
             try imports.tasks.end(plan.task, nil, rows)
-            guard image.status == "importing" else { return }
-            if !plan.keepsSource {
-                try data.remove(image, from: plan.source, rows)
-            } else if let source = image.locations.first(where: { $0.store == plan.source })?.upload {
-                try ImageLocation.set(.there, source, of: image.id, rows)
-            }
-            try data.activate(image.id, rows)
-            if case .catalog = plan.origin {
-                try ImageCatalog.hideEarlierBuilds(of: image, now: data.images.now(), rows)
-            }
-            event = "image.activate"
+            if isImporting { try makeActive(image, rows) }
+            try imports.announce([isImporting ? "image.activate" : "image.update"], plan.image, rows)
+            try imports.tasks.announce(["task.success"], of: plan.task, rows)
         }
-        imports.announce([event], plan.image)
-        imports.announce(["task.success"], task: plan.task)
+    }
+
+    private func makeActive(_ image: Image, _ rows: SQLConnection) throws {
+        if !plan.keepsSource {
+            try data.remove(image, from: plan.source, rows)
+        } else if let source = image.locations.first(where: { $0.store == plan.source })?.upload {
+            try ImageLocation.set(.there, source, of: image.id, rows)
+        }
+        try data.activate(image.id, rows)
+        if case .catalog = plan.origin { try ImageCatalog.hideEarlierBuilds(of: image, now: data.images.now(), rows) }
     }
 
     // MARK: Back
@@ -152,21 +153,16 @@ struct ImportWorkflow: Sendable {
     }
 
     private func fail(_ problem: String, _ attempt: Attempt) throws {
-        var deletion: Event?
         try attempt.complete { rows in
             try ImageLocation.failAwaited(plan.image, rows)
             try imports.tasks.end(plan.task, problem, rows)
-            guard let image = try find(rows), image.status == "importing" else { return }
-            try ImportReport.setError(problem, of: image.id, rows)
-            if case .catalog = plan.origin {
-                deletion = try data.delete(image, rows)
-            } else {
-                try data.takeBack(image, rows)
+            if let image = try find(rows), image.status == "importing" {
+                try ImportReport.setError(problem, of: image.id, rows)
+                if case .catalog = plan.origin { try data.delete(image, rows) } else { try data.takeBack(image, rows) }
             }
+            try imports.announce(["image.update"], plan.image, rows)
+            try imports.tasks.announce(["task.failure"], of: plan.task, rows)
         }
-        if let deletion { imports.tell(deletion) }
-        imports.announce(["image.update"], plan.image)
-        imports.announce(["task.failure"], task: plan.task)
     }
 
     // MARK: Parts

@@ -41,7 +41,7 @@ struct Definitions: Sendable {
                 },
                 Route("PUT", one, rule("modify")) { try replace(kind, $0) },
                 Route("DELETE", all, rule("delete")) { call in
-                    try database.write { rows in
+                    try database.write(for: call) { rows in
                         let namespace = try namespaces.find(call, rows).name
                         try Self.removeAll(kind, of: namespace, rows)
                         return .done
@@ -51,7 +51,7 @@ struct Definitions: Sendable {
             if kind.path == DefinitionKind.tags.path {
                 routes.append(
                     Route("POST", one, rule("add")) { call in
-                        try database.write { rows in
+                        try database.write(for: call) { rows in
                             let namespace = try namespaces.find(call, rows).name
                             return Reply(201, try insert(["name": .string(call["name"])], kind, in: namespace, rows))
                         }
@@ -148,7 +148,7 @@ struct Definitions: Sendable {
     }
 
     private func add(_ kind: DefinitionKind, _ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             let namespace = try namespaces.find(call, rows).name
             // Tags come together, and are all that there are then.
             guard kind.path == DefinitionKind.tags.path, let tags = call.body["tags"]?.array else {
@@ -163,7 +163,7 @@ struct Definitions: Sendable {
 
     private func replace(_ kind: DefinitionKind, _ call: Call) throws -> Reply {
         try kind.schema.check(call.body)
-        return try database.write { rows in
+        return try database.write(for: call) { rows in
             let namespace = try namespaces.find(call, rows).name
             let old = try Self.find(kind, call, rows)
             try Self.remove(kind, call, rows)
@@ -178,7 +178,7 @@ struct Definitions: Sendable {
     }
 
     private func remove(_ kind: DefinitionKind, _ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows in
             _ = try namespaces.find(call, rows)
             _ = try Self.find(kind, call, rows)
             try Self.remove(kind, call, rows)

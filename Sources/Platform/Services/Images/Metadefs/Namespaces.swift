@@ -155,7 +155,7 @@ struct Namespaces: Sendable {
         try Self.schema.check(call.body)
         let name = call.body["namespace"]?.string ?? ""
         guard !name.isEmpty, !name.contains("/") else { throw Fault.invalid("A namespace has a name, without /.") }
-        return try images.database.write { rows in
+        return try images.database.write(for: call) { rows in
             do throws(SQLFailure) {
                 try rows.run(
                     """
@@ -197,7 +197,7 @@ struct Namespaces: Sendable {
 
     private func change(_ call: Call) throws -> Reply {
         try Self.schema.check(call.body)
-        return try images.database.write { rows in
+        return try images.database.write(for: call) { rows in
             let old = try find(call, rows).name
             let name = call.body["namespace"]?.string ?? old
             guard !name.isEmpty, !name.contains("/") else { throw Fault.invalid("A namespace has a name, without /.") }
@@ -214,7 +214,7 @@ struct Namespaces: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try images.database.write { rows in
+        try images.database.write(for: call) { rows in
             let namespace = try find(call, rows)
             guard !namespace.row.bool("protected") else {
                 throw Fault(403, "Metadata definition namespace \(namespace.name) is protected and cannot be deleted.")

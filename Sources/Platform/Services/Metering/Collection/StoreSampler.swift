@@ -41,7 +41,7 @@ struct StoreSampler: Sendable {
         try reconcileImages(goesOn: goesOn)
     }
 
-    /// The image service has no outbox, so a crash can lose one of its events.
+    /// Finds the images that no event has announced, such as those that a restore or a recovery has brought back.
     private func reconcileImages(goesOn: () -> Bool) throws {
         guard let service = configuration.service("image") else { return }
         let database = collector.database
