@@ -127,6 +127,34 @@ struct DatabaseStepTests {
         #expect(objects == [])
     }
 
+    /// The steps that release 1.0 knows, for the operations that have gained some since.
+    private static let releasedSteps: [String: [String]] = {
+        let roles = ["promote", "await primary", "follow", "await replicas", "admit", "finish"]
+        return [
+            "create": [
+                "project", "port", "access", "snapshot", "volume", "delete snapshot", "server", "prepare", "populate",
+                "finish",
+            ],
+            "rebuild": ["stop", "server", "start", "finish"], "deleteBackup": ["delete", "finish"],
+            "promote": ["begin", "demote", "catch up"] + roles, "assumeRole": roles,
+            "eject": ["fence", "choose"] + roles,
+        ]
+    }()
+
+    @Test func anOperationHasOnlyStepsOfRelease1UntilTheUpgradeIsFinished() throws {
+        let owner = try DatabaseOwner(seed: 1)
+        defer { owner.databases.close() }
+        owner.cloud.isUpgradeFinished = false
+        var reached: [String: Set<String>] = [:]
+        owner.databases.inject = { point, _ in reached[point.kind, default: []].insert(point.step ?? "fail") }
+        for scenario in Self.changes + Self.roles where Self.releasedSteps[scenario.kind] != nil {
+            try scenario.prepare(owner)()
+            try owner.cloud.finishOperations()
+            #expect(try owner.leaks() == [])
+        }
+        for (kind, steps) in Self.releasedSteps { #expect(reached[kind] == Set(steps), "\(kind)") }
+    }
+
     @Test func everyOperationHasACase() {
         #expect(Set(InstanceOperations.all.map { $0.kind }) == Set(Self.cases.map(\.kind)))
     }

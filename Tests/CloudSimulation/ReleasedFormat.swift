@@ -24,6 +24,8 @@ extension SimulatedNode {
         "id": "", "kind": "", "instance_id": "", "project_id": "", "request_id": "", "snapshot_id": "",
         "predecessor": .null, "sealed_contents": .null, "backup_id": .null, "former_primary": .null, "image_id": .null,
         "version_id": .null, "flavor": .null, "size": 0, "previous_access": .null,
+        // Not one of that release, but the stored step may depend on it.
+        "is_after_upgrade": .null,
     ]
 
     /// Gives the unfinished operations exactly those members, and takes away the columns that were added since.

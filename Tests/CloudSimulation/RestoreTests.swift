@@ -122,6 +122,29 @@ struct RestoreTests {
         try machine.expectNoLeaks()
     }
 
+    @Test func aRestoreIsOneThatRelease1CanResumeUntilTheUpgradeIsFinished() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        cloud.isUpgradeFinished = false
+        let machine = try Machine(.backup, tenant)
+        try machine.delete()
+        try machine.restore()
+        // That release does not know these members.
+        try #require(cloud.node.run).compute.context.database.write { rows in
+            for row in try rows.rows("SELECT id, input FROM workflow") {
+                let input = (try row.value("input") as JSONValue).with([JSONMember("restoration", .null)])
+                try rows.run("UPDATE workflow SET input = ? WHERE id = ?", [.text(input.text), row["id"]])
+            }
+        }
+        let node = cloud.node
+        try node.kill()
+        try node.start()
+        try cloud.finishOperations()
+        #expect(try cloud.inconsistencies() == [])
+        #expect(try cloud.servers().map(\.vmState) == [.active])
+    }
+
     @Test func aStoppedServerComesBackStoppedAndIsNotBilledMeanwhile() throws {
         let tenant = try Tenant(seed: 1)
         let cloud = tenant.cloud

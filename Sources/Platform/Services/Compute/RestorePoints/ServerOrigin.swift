@@ -55,7 +55,8 @@ struct ServerOrigin {
         if let original, isOwner, original.launchedAt == nil, original.lastJobID == nil {
             throw Fault.conflict("An earlier restore has failed, and left instance \(original.id). Delete it first.")
         }
-        let isSameMachine = isOwner && original == nil
+        // A node of release 1.0 could not resume the operation, because it would not restore the ports.
+        let isSameMachine = isOwner && original == nil && context.world.isUpgradeFinished()
         self.isSameMachine = isSameMachine
         // The row of a deleted server is not kept forever.
         let networks = context.networks(call.id)

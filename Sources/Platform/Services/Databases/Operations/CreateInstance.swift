@@ -42,7 +42,7 @@ struct CreateInstance: InstanceOperation {
             "project", seconds: nil, { try $0.resources().liftQuotas() },
             undo: { try trash == nil ? $0.resources().release() : $0.resources().releaseAllButVolume() })
         let network = [
-            project, .awaitArchive(point),
+            project, InstanceStep.awaitArchive(point).afterUpgrade,
             InstanceStep("port", { try createPorts($0) }, undo: { try $0.withdrawAddress() }),
             InstanceStep("access", { try $0.resources().applyAccess(preferring: former?.publicAddress) }),
         ]

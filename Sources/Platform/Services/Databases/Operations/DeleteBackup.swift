@@ -22,7 +22,7 @@ struct DeleteBackup: BackupOperation {
     var steps: [InstanceStep] {
         [
             InstanceStep("delete", seconds: nil, { try deleteCopies($0) }),
-            InstanceStep("address", { try releaseReservation($0) }).optional,
+            InstanceStep("address", { try releaseReservation($0) }).optional.afterUpgrade,
             .finish { work, rows in
                 let backup = try Backup.require(backupID, in: rows)
                 try backup.delete(in: rows)

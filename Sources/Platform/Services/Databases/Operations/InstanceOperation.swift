@@ -24,7 +24,7 @@ extension InstanceOperation {
     func fail(_ problem: String, at now: Int, _ rows: SQLConnection) throws {}
 
     func plan(in context: Context) -> OperationPlan {
-        let bound = steps.map { step in bind(step, context) }
+        let bound = steps.filter { !$0.needsUpgrade || header.isAfterUpgrade == true }.map { bind($0, context) }
         var plan = OperationPlan(id: header.id, queue: header.queue, input: input, steps: bound) { problem, attempt in
             try attempt.complete { rows in
                 try fail(problem, at: context.now, rows)
@@ -87,6 +87,8 @@ struct OperationHeader: StoredValue {
     let projectID, requestID: String
     /// The snapshot that a backup or a replica is made from.
     let snapshotID: SnapshotID
+    /// Whether it began after `ringfort upgrade finish`, so that no node of release 1.0 can have to resume it.
+    let isAfterUpgrade: Bool?
 
     init(instance: DatabaseInstanceID, project: String, _ requestID: String, _ world: World) {
         id = world.newID()
@@ -94,6 +96,7 @@ struct OperationHeader: StoredValue {
         projectID = project
         self.requestID = requestID
         snapshotID = SnapshotID(world.newID())
+        isAfterUpgrade = world.isUpgradeFinished() ? true : nil
     }
 
     init(for instance: Instance, _ requestID: String, _ world: World) {

@@ -20,12 +20,12 @@ struct RebuildInstance: InstanceOperation {
             try work.change(in: rows) { instance in
                 instance.imageID = imageID
                 instance.versionID = versionID ?? instance.versionID
-                if let engine { instance.adopt(engine, work.context.world) }
+                if let engine, header.isAfterUpgrade == true { instance.adopt(engine, work.context.world) }
             }
         }
         // An operation of release 1.0 that is past its start has yet to record the image.
         let end = InstanceStep.finish(start.commit)
         let admit = InstanceStep("admit", seconds: 120, { try $0.resources().admitClients() })
-        return [.stopIfPossible, replace, start, admit.optional, InstanceStep.provision.optional, end]
+        return [.stopIfPossible, replace, start] + [admit, .provision].map(\.optional.afterUpgrade) + [end]
     }
 }

@@ -19,6 +19,7 @@ struct InstanceStep: Sendable {
     private(set) var onFailure = Step.OnFailure.undo
     /// For what only the operation knows of, so that a deletion of the instance would leave it behind.
     var isAlwaysUndone = false
+    private(set) var needsUpgrade = false
 
     init(_ name: String, seconds: Int? = usualSeconds, _ act: @escaping Work, undo: @escaping Work = { _ in }) {
         self.name = name
@@ -38,6 +39,13 @@ struct InstanceStep: Sendable {
     var retried: InstanceStep {
         var step = self
         step.onFailure = .retry
+        return step
+    }
+
+    /// Left out of an operation that begins before `ringfort upgrade finish`, because release 1.0 could not resume it.
+    var afterUpgrade: InstanceStep {
+        var step = self
+        step.needsUpgrade = true
         return step
     }
 

@@ -7,7 +7,7 @@ extension InstanceStep {
     /// completes what it could not. So two members of a set are never writable at once.
     static func roles(formerPrimary: DatabaseInstanceID?) -> [InstanceStep] {
         let steps = [
-            InstanceStep("address", seconds: 120, { try $0.moveEndpoint() }),
+            InstanceStep("address", seconds: 120, { try $0.moveEndpoint() }).afterUpgrade,
             InstanceStep("promote", seconds: 300, { try $0.sendRoles(toReplicas: false) }),
             InstanceStep("await primary", seconds: 300, { try $0.confirmRoles(ofReplicas: false) }),
             InstanceStep("follow", seconds: 120, { try $0.sendRoles(toReplicas: true) }),
