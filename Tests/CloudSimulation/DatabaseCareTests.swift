@@ -147,6 +147,25 @@ final class DatabaseCareTests {
         #expect(try owner.leaks() == [])
     }
 
+    @Test(arguments: [-30, 30])
+    func aWrongClockExpiresNoBase(daysAhead: Int) throws {
+        let id = try owner.newArchivedInstance()
+        let first = try #require(try archives(id).last?.bases.first)
+        let context = try #require(owner.databases.services[cloud.node.name]).context
+        let retention = ArchiveRetention(context: context)
+        // The jump makes a second base due, without which the first would stay in any case.
+        for error in [daysAhead, 0] {
+            cloud.clockError = Int64(error * Archive.day) * 1000
+            // Until the guest is next asked, the archive has the offset of the other clock.
+            try retention.run { true }
+            cloud.time.run(upTo: .seconds(70))
+            try retention.run { true }
+        }
+        let archive = try #require(try archives(id).last)
+        #expect(archive.bases.count > 1 && archive.bases.first?.backupID == first.backupID && archive.firstKept == 0)
+        #expect(try owner.databases.read { try archive.window(in: $0) }?.lowerBound == first.time)
+    }
+
     @Test func aFormerPrimaryKeepsItsArchiveInTheTrashAndComesBackWritable() throws {
         let former = try owner.newArchivedInstance()
         try owner.act(on: owner.newInstance(["replica_of": .string(former)]), "promote_to_replica_source")

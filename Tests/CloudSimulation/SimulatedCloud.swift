@@ -53,6 +53,8 @@ final class SimulatedCloud: @unchecked Sendable {
     var balancesServers = false
     var freeShare = 1.0
     var isUpgradeFinished = true
+    /// How far the clocks of the nodes are ahead, in microseconds.
+    var clockError: Int64 = 0
     var nodesInMaintenance: Set<String> = []
     private var isOVNPending = false
 

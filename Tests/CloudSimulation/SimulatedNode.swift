@@ -43,7 +43,7 @@ final class SimulatedNode: @unchecked Sendable {
 
     func start() throws {
         let process = SimulatedProcess(cloud.time)
-        var world = process.makeWorld()
+        var world = process.makeWorld { [unowned cloud] in cloud.clockError }
         world.isUpgradeFinished = { [unowned cloud] in cloud.isUpgradeFinished }
         world.checkpoint = { [unowned self] point in
             cloud.trace("\(name): \(point.kind) \(point.isUndoing ? "undoes" : "does") \(point.step ?? "fail")")

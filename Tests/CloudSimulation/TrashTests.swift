@@ -116,6 +116,24 @@ final class TrashTests {
         #expect(try cloud.settle { cloud.disks.names + cloud.imageObjects } == [])
     }
 
+    @Test func aWrongClockExpiresNothingEarlyAndKeepsNothingForever() throws {
+        let year = Duration.seconds(365 * 86_400).microseconds
+        let expiry = TrashExpiry(context: try #require(cloud.node.run).volumes.context)
+        try setLimits(["seconds": 60])
+        try trashVolume("before")
+        for (name, error) in [("behind", -year), ("ahead", year)] {
+            cloud.clockError = error
+            try trashVolume(name)
+            try expiry.run { true }
+        }
+        cloud.clockError = 0
+        try expiry.run { true }
+        #expect(try states().sorted() == ["ahead restorable", "before restorable", "behind restorable"])
+        cloud.time.run(upTo: .seconds(75))
+        try expiry.run { true }
+        #expect(try cloud.trash().isEmpty)
+    }
+
     @Test func aProjectOverItsLimitLosesOnlyItsOwnOldestItems() throws {
         let others = VolumeClient(
             try #require(cloud.node.services["volume"]), as: .service("other", in: "other"), requestID: "")

@@ -95,9 +95,16 @@ package final class SimulatedProcess: WorldExecutor, TaskPool {
     }
 
     /// A world with signals of its own.
-    package func makeWorld() -> World {
-        World(
-            clock: WallClock { [time] in UInt64(time.now) / (1_000_000 / WallClock.ticksPerSecond) },
+    ///
+    /// - Parameter clockError: how far its clock is ahead, in microseconds. As on a node, it knows that to be in doubt.
+    package func makeWorld(clockError: @escaping @Sendable () -> Int64 = { 0 }) -> World {
+        let ticks: @Sendable (Int64) -> UInt64 = { [time] in
+            UInt64(time.now + $0) / (1_000_000 / WallClock.ticksPerSecond)
+        }
+        let clock = WallClock(
+            { ticks(clockError()) }, earliest: { ticks(min(clockError(), 0)) }, latest: { ticks(max(clockError(), 0)) })
+        return World(
+            clock: clock,
             monotonic: MonotonicClock { [time] in UInt64(time.now) * 1000 }, executor: self
         ) { [time] in time.random() }
     }

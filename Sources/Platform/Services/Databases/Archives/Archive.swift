@@ -86,7 +86,8 @@ struct Archive: Record {
         guard backup.isBase else { return }
         for var archive in try all(of: backup.instanceID, in: rows) {
             guard let index = archive.bases.firstIndex(where: { $0.backupID == backup.id }) else { continue }
-            archive.bases[index].time = now + archive.clockOffset
+            // The offset may be that of another node, whose clock differs from this one's.
+            archive.bases[index].time = max(now + archive.clockOffset, archive.completeUntil ?? 0)
             try archive.update(in: rows)
         }
     }

@@ -53,7 +53,8 @@ struct ArchiveRetention {
         var keepsLast = instance?.replicaOf == nil
         return try archives.reversed().map { known in
             var archive = known
-            let cutoff = Int(context.world.trusted / 1000) + archive.clockOffset - days * Archive.day
+            // A guest that seems ahead may have been observed by a node that is behind, so that expires nothing early.
+            let cutoff = Int(context.world.trusted / 1000) + min(archive.clockOffset, 0) - days * Archive.day
             // Until when a base is needed: up to the next one.
             var end: Int?
             archive.bases = try archive.bases.reversed().filter { base in
