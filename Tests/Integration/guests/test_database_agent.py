@@ -125,6 +125,20 @@ class PostgreSQLTests(EngineTests, AgentTestCase):
 class MariaDBTests(EngineTests, AgentTestCase):
     engine = MariaDB
 
+    def test_a_replica_connects_with_tls(self):
+        primary = self.primary()
+        primary("provision", **self.authority.provision(self.endpoint))
+        self.secure().wait()
+        primary.settle()
+
+        def handshakes():
+            return int(MariaDB(primary.address)("SHOW GLOBAL STATUS LIKE 'Ssl_finished_accepts';").split()[-1])
+
+        before = handshakes()
+        replica = self.machine(primary.snapshot(), source="replica", primary=primary.address)
+        replica.wait(lambda status: (status["replication"] or {}).get("connected"), "the replica connects")
+        self.assertGreater(handshakes(), before)
+
 
 class RedisTests(EngineTests, AgentTestCase):
     engine = Redis

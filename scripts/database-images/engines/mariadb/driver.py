@@ -132,7 +132,9 @@ class Driver(Engine):
             query(
                 "SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos",
                 f"CHANGE MASTER TO MASTER_HOST = {literal(self.primary)}, MASTER_USER = {literal(REPLICATION[0])},"
-                f" MASTER_PASSWORD = {literal(self.secret)}, MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1",
+                f" MASTER_PASSWORD = {literal(self.secret)}, MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1,"
+                # It still connects to a primary from release 1.0, which has no certificate.
+                " MASTER_SSL = 1",
                 "START SLAVE",
             )
         return True
