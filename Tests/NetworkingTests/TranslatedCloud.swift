@@ -12,12 +12,13 @@ import Testing
 
 /// The networking service without OVN: requests go in, and the rows that OVN should have come out.
 final class TranslatedCloud {
-    let time = SimulatedTime(seed: TestRun.seed)
-    private let file = TestDatabase()
+    let time: SimulatedTime
+    let file = TestDatabase()
     let service: NetworkingService
     private let networking, balancing: LocalService
 
-    init() throws {
+    init(seed: UInt64 = TestRun.seed) throws {
+        time = SimulatedTime(seed: seed)
         service = try NetworkingService(
             database: file.path, nodeID: "node", hostName: "host", world: SimulatedProcess(time).makeWorld(),
             logger: Logger(label: "test"))

@@ -53,7 +53,9 @@ struct RecoveredAddresses {
 
     private func move(_ port: PortView, to addresses: [FixedIP]) throws {
         try tx.set(Ports.self, port) { $0.fixedIPs = addresses }
-        for (old, new) in zip(port.fixedIPs.map(\.ipAddress), addresses.map(\.ipAddress)) where old != new {
+        for (fixed, new) in zip(port.fixedIPs, addresses.map(\.ipAddress)) where fixed.ipAddress != new {
+            let old = fixed.ipAddress
+            try moveMembers(at: fixed, of: port, to: new)
             for (table, column, owner) in [
                 ("floatingip", "floating_ip_address", "floating_port_id"),
                 ("floatingip", "fixed_ip_address", "port_id"),
@@ -71,6 +73,18 @@ struct RecoveredAddresses {
                 "has the address \(new)")
         }
         if port.deviceOwner == DeviceOwner.gateway { try dropUnreachableRoutes(of: RouterID(port.deviceID)) }
+    }
+
+    /// A member names an address, which may be another machine's in this cloud.
+    private func moveMembers(at fixed: FixedIP, of port: PortView, to new: IPAddress) throws {
+        for column in ["address", "monitor_address"] {
+            try merge.rows.run(
+                """
+                UPDATE main.member SET \(column) = ?, spellings = NULL
+                WHERE \(column) = ? AND (subnet_id = ? OR subnet_id IS NULL AND project_id = ?)
+                    AND \(Recovery.isNew(in: "member"))
+                """, [.text("\(new)"), .text("\(fixed.ipAddress)"), fixed.subnetID.sql, .text(port.projectID)])
+        }
     }
 
     private func dropUnreachableRoutes(of id: RouterID) throws {
