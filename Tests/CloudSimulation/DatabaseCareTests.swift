@@ -166,6 +166,17 @@ final class DatabaseCareTests {
         #expect(try owner.databases.read { try archive.window(in: $0) }?.lowerBound == first.time)
     }
 
+    @Test func anArchiveCountsForItsProjectUntilItIsInTheTrash() throws {
+        let id = try owner.newArchivedInstance()
+        let service = try #require(owner.databases.services[cloud.node.name])
+        cloud.time.run(upTo: .seconds(70))
+        let before = try service.archiveBytes()[SimulatedCloud.project, default: 0]
+        cloud.time.run(upTo: .seconds(70))
+        #expect(try before > 0 && service.archiveBytes()[SimulatedCloud.project, default: 0] > before)
+        _ = try owner.trashed(id)
+        #expect(try service.archiveBytes().isEmpty && archives(id).count == 1)
+    }
+
     @Test func aFormerPrimaryKeepsItsArchiveInTheTrashAndComesBackWritable() throws {
         let former = try owner.newArchivedInstance()
         try owner.act(on: owner.newInstance(["replica_of": .string(former)]), "promote_to_replica_source")

@@ -61,6 +61,8 @@ package final class DatabaseAssembly: ServiceAssembly {
 
     package var holdings: ProjectHoldings { databases.holdings }
 
+    func archiveBytes() throws -> [String: Int] { try databases.archiveBytes() }
+
     package func changeMark() throws -> String { try databases.changeMark() }
     package var healthChecks: [HealthCheck] { databases.healthChecks }
 }

@@ -40,9 +40,12 @@ def setUpModule():
 
 
 class DatabaseTestCase(unittest.TestCase):
+    variables = ()
+
     @classmethod
     def setUpClass(cls):
         cls.store = SimulatedHypervisor("--external-network", EXTERNAL_NETWORK)
+        cls.store.prefix += cls.variables
         cls.addClassCleanup(cls.store.remove)
         cls.store.start()
         cls.agents = Agents(cls.store)
@@ -601,6 +604,8 @@ class DatabaseTests(DatabaseTestCase):
 
 
 class ArchiveTests(DatabaseTestCase):
+    variables = ("RINGFORT_TEST_METERING=1",)
+
     def test_a_certificate_an_archive_and_a_restore_in_place(self):
         self.admin.register(SECURE)
         instance = self.user.create(datastore="secure", name="shop")
@@ -636,6 +641,12 @@ class ArchiveTests(DatabaseTestCase):
         for tab, text in (("summary", f"secure://USER@{address}"), ("metrics", "CPU"), ("log", "<b>checkpoint")):
             self.assertIn(text, visitor.get("/dashboard/database-instances", id=instance, tab=tab).text)
         self.assertIsInstance(self.user("GET", f"instances/{instance}/metrics/disk-read?granularity=60"), list)
+
+        def billed():
+            lines = self.admin("GET", "/metric/v1/usage?all_projects=true")["usage"]
+            return [(one["project_id"], one["unit"]) for one in lines if one["item"] == "database_archive"]
+
+        self.assertEqual(eventually(billed, "the log is billed", DEADLINE_SECONDS), [(self.user.project, "GiB-hours")])
         self.assertEqual(command("archive", "shop", "--days", "0").returncode, 0)
         self.user.wait(instance, lambda _: not self.agent(instance).given["archives"])
 

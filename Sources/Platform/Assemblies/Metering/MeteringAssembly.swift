@@ -35,12 +35,13 @@ package final class MeteringAssembly: ServiceAssembly {
 
     package init(_ context: ServiceContext, parts: Parts) throws {
         let pages = context.proxy.pages()
-        let configuration = MeteringConfiguration(
+        var configuration = MeteringConfiguration(
             database: context.database(Self.database), nodeID: context.nodeID, version: ProgramReport.own.version,
             interval: Self.interval, stores: context.proxy.stores(in: "metrics"),
             caller: context.caller, service: { context.service($0) },
             post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) },
             world: context.world)
+        configuration.archiveBytes = { try context.require(DatabaseAssembly.self).archiveBytes() }
         let metering = try parts.start("service") {
             try MeteringService(configuration, logger: context.logger)
         } stop: {

@@ -74,6 +74,12 @@ package final class DatabaseService: Sendable {
         try context.database.changeMark(ignoring: ["instance.health", "instance.probed_at", Archive.table])
     }
 
+    /// By project: the bytes of the logs that its instances have archived. What is in the trash is not billed.
+    package func archiveBytes() throws -> [String: Int] {
+        let archives = try context.read { try Archive.all(where: "instance_id IN (SELECT id FROM instance)", in: $0) }
+        return Dictionary(archives.map { ($0.projectID, $0.keptBytes) }, uniquingKeysWith: +)
+    }
+
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(

@@ -20,6 +20,8 @@ package struct MeteringConfiguration: Sendable {
     let post: Post
     /// `nil` while the store cannot say.
     let storeUsage: @Sendable (_ project: String) -> StoreUsage?
+    /// The bytes of each project's archived database logs.
+    package var archiveBytes: @Sendable () throws -> [String: Int] = { [:] }
     let world: World
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.

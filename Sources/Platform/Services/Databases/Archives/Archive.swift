@@ -60,6 +60,9 @@ struct Archive: Record {
         return archive
     }
 
+    /// Of the files that a restore can need. Those before the oldest base are deleted.
+    var keptBytes: Int { bytes - (bases.first?.bytes ?? bytes) }
+
     var prefix: String { "\(id)/" }
 
     func objectName(_ number: Int) -> String { prefix + String("00000000000\(number)".suffix(12)) }

@@ -13,7 +13,7 @@ package struct StoreUsage: Sendable {
     }
 }
 
-/// Samples the accounts and images of projects. A sample counts until the next one.
+/// Samples the accounts, database archives and images of projects. A sample counts until the next one.
 struct StoreSampler: Sendable {
     let collector: Collector
     let configuration: MeteringConfiguration
@@ -39,6 +39,22 @@ struct StoreSampler: Sendable {
             try collector.record(usage, of: project)
         }
         try reconcileImages(goesOn: goesOn)
+        try sampleArchives(goesOn: goesOn)
+    }
+
+    private func sampleArchives(goesOn: () -> Bool) throws {
+        let (database, bytes) = (collector.database, try configuration.archiveBytes())
+        let open = try database.read {
+            try UsageSpan.all(where: "item = 'database_archive' AND ended_at IS NULL", in: $0)
+        }
+        for project in Set(open.map(\.projectID)).union(bytes.keys).sorted() where goesOn() {
+            let span = UsageSpan(
+                id: world.newID(), resourceID: "archives/\(project)", projectID: project, item: "database_archive",
+                variant: "", quantity: bytes[project, default: 0], startedAt: world.time)
+            try database.write(locking: [Lock.usage(of: span.resourceID)]) {
+                try span.replaceOpen(isCounted: span.quantity > 0, in: $0)
+            }
+        }
     }
 
     /// Finds the images that no event has announced, such as those that a restore or a recovery has brought back.

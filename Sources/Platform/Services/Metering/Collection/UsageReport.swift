@@ -54,7 +54,7 @@ struct UsageTotalsView: Document {
             switch line.item {
             case "database": databaseHours += line.amount
             case "volume", "database_volume": volumes += line.amount
-            case "backup", "server_backup", "database_backup": backups += line.amount
+            case "backup", "server_backup", "database_backup", "database_archive": backups += line.amount
             case "objects": objects += line.amount
             default: break
             }
@@ -195,7 +195,7 @@ struct UsageReport: Sendable {
     private static func unit(of item: String) -> (name: String, size: Double) {
         switch item {
         case "server", "floating_ip", "database": ("hours", 3600)
-        case "objects", "image": ("GiB-hours", 3600 * 0x1p30)
+        case "objects", "image", "database_archive": ("GiB-hours", 3600 * 0x1p30)
         case "object_requests": ("requests", 1)
         case "traffic", "object_traffic": ("bytes", 1)
         default: ("GiB-hours", 3600)

@@ -9,7 +9,7 @@ struct UsageSpan: Record {
     static let imagePrefix = "image/"
 
     let id, resourceID, projectID, item, variant: String
-    /// Bytes for objects and images, GiB for other storage, and otherwise 1.
+    /// Bytes for objects, images and archives, GiB for other storage, and otherwise 1.
     let quantity: Int
     var startedAt: Int
     var endedAt: Int?
