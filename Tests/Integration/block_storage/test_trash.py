@@ -10,7 +10,7 @@ from harness.command_user import CommandTestCase, Terminal
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.dashboard_client import Cloud
 from harness.mode import full_only
-from harness.ringfort import ringfort_json
+from harness.ringfort import ringfort, ringfort_json
 from harness.volume_api import MIB, VolumeAPI
 
 DATA = random.Random(1).randbytes(MIB)
@@ -64,6 +64,13 @@ class TrashTests(CommandTestCase):
         self.assertEqual(self.api("GET", f"/image/v2/images/{image}")["name"], "again")
         self.assertTrue(self.api.send("GET", f"/image/v2/images/{image}/file").body == DATA)
         self.assertEqual(self.trash("list")["items"], [])
+
+    def test_usage_shows_what_the_trash_holds(self):
+        before = self.as_admin("usage")["trash"]
+        self.deleted_volume("large")
+        after = {"items": before["items"] + 1, "bytes": before["bytes"] + (1 << 30)}
+        self.assertEqual(self.as_admin("usage")["trash"], after)
+        self.assertIn(f"In the trash: {after['items']} item", ringfort("usage", "--data", self.store.data).stdout)
 
     def test_an_administrator_restores_a_server_into_its_project(self):
         server = self.api.boot(self.image, name="web", user_data="c2VjcmV0")

@@ -13,9 +13,14 @@ import StoreClient
 extension RunningStoreOptions {
     /// `nil` if no identity service responds.
     func ids(of name: String, _ lookup: NodeCall<String, [String]>) throws -> [String]? {
+        try askCloud(lookup, name)
+    }
+
+    /// `nil` if no node with the cloud's services responds.
+    func askCloud<Request, Response>(_ call: NodeCall<Request, Response>, _ request: Request) throws -> Response? {
         try ask { cluster in
             let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
-            return try? CallClient(cluster.client, in: ClusterDirectory(data)).ask(any: nodes, lookup, name)
+            return try? CallClient(cluster.client, in: ClusterDirectory(data)).ask(any: nodes, call, request)
         }
     }
 }

@@ -1,10 +1,12 @@
 import Access
 import ClusterMap
 import Faults
+import Identities
 import JSON
 import Logging
 import NIOCore
 import Proxy
+import RemoteCalls
 import StorageWire
 import StoreClient
 
@@ -31,7 +33,9 @@ struct ShowUsage: AdminRequest {
         defer { proxy.close() }
         if let bucket { return UsageText(try measure(bucket: bucket, on: node, proxy), of: .bucket).report }
         let name = try account.map { try locate(.account, $0, on: node).account }
-        return UsageText(try measure(account: name, on: node, proxy), of: name == nil ? .store : .account).report
+        var text = UsageText(try measure(account: name, on: node, proxy), of: name == nil ? .store : .account)
+        if name == nil { text.trash = try node.store.askCloud(TrashUsage.call, Nothing()) }
+        return text.report
     }
 
     /// - Parameter account: `nil` for the whole store.

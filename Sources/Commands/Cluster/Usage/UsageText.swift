@@ -1,4 +1,5 @@
 import Access
+import Identities
 import JSON
 import Login
 import Proxy
@@ -11,6 +12,8 @@ struct UsageText {
 
     private let usage: UsageReport
     private let subject: Subject
+    /// For a whole store with the cloud's services.
+    var trash: TrashUsage?
 
     /// Of each table of accounts or buckets. The JSON has more.
     private static let maxRows = 20
@@ -30,6 +33,7 @@ struct UsageText {
         let levels = subject == .store ? ["accounts", "buckets"] : subject == .account ? ["buckets"] : []
         var report = AdminReport(usage.json(parts: levels), lines: terms, hasProblems: !usage.failures.isEmpty)
         if let growth = usage.growth { report.add("\nGrowth in 30 days: \(Self.text(growth: growth))") }
+        if let trash { add(trash, to: &report) }
         var buckets = usage.parts.map { (name: $0.name, usage: $0) }
         var omitted = usage.omitted
         if subject == .store {
@@ -48,6 +52,15 @@ struct UsageText {
         if usage.space.isApproximate { report.add("Sizes marked with ~ are estimates too.") }
         for failure in usage.failures { report.add("Not measured: \(failure)") }
         return report
+    }
+
+    private func add(_ trash: TrashUsage, to report: inout AdminReport) {
+        report.document = report.document.with([JSONMember("trash", trash.stored)])
+        guard trash.items > 0 else { return }
+        report.add(
+            "\nIn the trash: \(trash.items) item\(trash.items == 1 ? "" : "s"), with disks and images of "
+                + "\(Self.size(Int64(trash.bytes))). Their data is in the account .ringfort.",
+            "See `ringfort trash list --all-projects`.")
     }
 
     private var terms: [String] {

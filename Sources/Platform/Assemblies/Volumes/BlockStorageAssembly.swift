@@ -5,6 +5,7 @@ import CloudCommands
 import ClusterMap
 import Daemon
 import Diagnostics
+import Identities
 import JSON
 import Logging
 import Membership
@@ -89,6 +90,10 @@ package final class BlockStorageAssembly: ServiceAssembly {
             // Attachments name the machine, which only this node knows of itself.
             let name = $0.host.nodeID == context.nodeID ? MachineAddresses.machineName : $0.host.name
             return try blockStorage.exports(nodeID: $0.host.nodeID, hostName: name).respond(to: $0.value)
+        }
+        context.calls.serve(TrashUsage.call) { _ in
+            let usage = try blockStorage.trashUsage()
+            return TrashUsage(items: usage.items, bytes: usage.bytes)
         }
         context.calls.serveLater(BackupPiece.call) { piece, respond in
             blockStorage.readBackup(piece.range, ofChunk: piece.chunk, volume: piece.volume) {

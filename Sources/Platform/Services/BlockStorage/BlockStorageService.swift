@@ -73,6 +73,12 @@ package final class BlockStorageService: Sendable {
     /// The background work that may wait for a backup target.
     package var verifier: Chore { ScheduledVerification(context: context).chore }
 
+    /// What the trash of all projects holds, with the full size of each disk and snapshot.
+    package func trashUsage() throws -> (items: Int, bytes: Int) {
+        let kept = try Trash(context: context).entries().map(\.item).filter { $0.eviction == nil }
+        return (kept.count, kept.reduce(0) { $0 + $1.countedBytes })
+    }
+
     /// Operations that are stuck, and backups that cannot be relied on.
     package var healthChecks: [HealthCheck] {
         [context.operations.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
