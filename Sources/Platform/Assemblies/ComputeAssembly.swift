@@ -101,6 +101,8 @@ package final class ComputeAssembly: ServiceAssembly {
     /// The servers of all projects whose guests do not work, or may not.
     var conditions: @Sendable () throws -> [ServerID: GuestCondition] { { [compute] in try compute.conditions() } }
 
+    package func hasCloudSchedule() throws -> Bool { try compute.hasCloudSchedule() }
+
     package func changeMark() throws -> String { try compute.changeMark() }
 
     /// Adds `/console`.

@@ -1,6 +1,9 @@
 import BlockStorage
 package import CloudBackups
+import ClusterMap
+import Membership
 package import PlatformKit
+import Proxy
 import ServiceAssemblies
 
 /// Copies the cloud's backups to the backup targets, and brings a lost cloud back from there.
@@ -29,7 +32,10 @@ package final class RecoveryAssembly: ServiceAssembly {
         }
         context.health.watch(
             try parts.start("tasks", { try copies.chores.start(logger: context.logger) }, stop: TargetWork.stop))
-        try parts.startChecks([copies.healthCheck, copies.lagCheck], on: context.health)
+        let buckets = BucketCoverage(
+            proxy.loops[0].proxy, isScheduled: { try context.require(ComputeAssembly.self).hasCloudSchedule() },
+            remotes: { [map = context.member.map] in try Remote.all(in: map.map?.settings ?? [:]) })
+        try parts.startChecks([copies.healthCheck, copies.lagCheck, buckets.healthCheck], on: context.health)
     }
 
     /// It has no database.

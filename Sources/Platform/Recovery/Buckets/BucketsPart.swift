@@ -30,7 +30,7 @@ package final class BucketsPart: CopyPart {
     /// Copies are hourly, so after this time another node is making them.
     private static let findingLifetime = TimeAmount.hours(3)
     /// The pause between two looks for changes grows with their cost: 100,000 buckets get one in 50 minutes.
-    private static let pausePerTable = TimeAmount.milliseconds(30)
+    static let pausePerTable = TimeAmount.milliseconds(30)
     private static let batchSize = 256
 
     private init(_ directory: ClusterDirectory, _ loop: NIOLoopBound<ProxyLoop>) {

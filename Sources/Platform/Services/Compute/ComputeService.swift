@@ -72,6 +72,11 @@ package final class ComputeService: Sendable {
         ]
     }
 
+    /// Whether the operator has a backup schedule for all projects.
+    package func hasCloudSchedule() throws -> Bool {
+        try context.read { try Schedule.count(where: "kind = 'backup' AND scope = 'cloud'", [], in: $0) } > 0
+    }
+
     /// The console that a token opens; `nil` if it is unknown or has expired.
     package func consoleTarget(token: String) throws -> ConsoleTarget? {
         try context.read { try ConsoleToken.target(of: token, at: context.world.now, in: $0) }

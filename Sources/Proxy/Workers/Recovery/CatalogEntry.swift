@@ -64,6 +64,8 @@ package struct CatalogEntry: Equatable, Sendable {
     package var hasLock: Bool { items[S3Item.lock] != nil }
     /// Whether a site link has shared it. That link may have ended.
     package var hasBeenLinked: Bool { items[S3Item.siteID] != nil }
+    /// One that is not paused.
+    package var hasSnapshotSchedule: Bool { (try? head.schedules())?.contains { $0.nextRun != nil } ?? false }
     package var hasOutgoingRules: Bool { Self.outgoing.contains { items[$0] != nil } }
 
     package var formerReplicaIDs: [String] {
