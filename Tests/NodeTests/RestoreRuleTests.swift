@@ -50,7 +50,8 @@ struct RestoreRuleTests {
         ),
         "events": ("backlog lease", ""),
         "images": (
-            "image property tag member location task trash leftover workflow lease unsent_event", "namespace definition stock"
+            "image property tag member location task trash leftover workflow lease unsent_event",
+            "namespace definition stock"
         ),
         "identity": (
             "shared_key database_owner service endpoint own_service revocation deleted_project unsent_event",

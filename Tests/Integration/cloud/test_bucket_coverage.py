@@ -5,8 +5,10 @@ import json
 import time
 import unittest
 
+from harness.barriers import run_workers
 from harness.compute_api import ComputeCloud
-from harness.ringfort import ringfort, run, run_workers
+from harness.operating import run
+from harness.ringfort import ringfort
 from harness.s3 import connect
 from harness.waiting import eventually
 

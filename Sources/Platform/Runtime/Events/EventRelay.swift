@@ -124,7 +124,8 @@ package final class EventRelay: Sendable {
                     try lease.check(in: rows)
                     // A sign-in with a lower number may have been committed meanwhile.
                     try rows.rows(
-                        "DELETE FROM backlog WHERE consumer = ? AND number IN", [.text(consumer.rawValue)], among: handed)
+                        "DELETE FROM backlog WHERE consumer = ? AND number IN", [.text(consumer.rawValue)],
+                        among: handed)
                 }
             }
             try outcome.get()
