@@ -78,3 +78,20 @@ enum Catalog {
         return expanded + rest
     }
 }
+
+extension Resources {
+    /// The endpoints of the catalog, as the API manages them.
+    static func endpoints(in database: Database) -> Resources {
+        var endpoints = Resources(kind: .endpoint, database: database)
+        endpoints.amend = { columns, call, rows in
+            // Older clients call it so, and expect it to be made.
+            guard columns["region_id"]?.text == nil, let region = call.body["endpoint"]?[nonEmpty: "region"]?.string
+            else { return }
+            try rows.run(
+                "INSERT OR IGNORE INTO region (id, description, extra) VALUES (?, '', '{}')", [.text(region)])
+            columns["region_id"] = .text(region)
+        }
+        endpoints.details = { [JSONMember("region", JSONValue($0.text("region_id")))] }
+        return endpoints
+    }
+}

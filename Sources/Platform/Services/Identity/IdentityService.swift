@@ -146,7 +146,7 @@ package final class IdentityService: Sendable {
         let groups: [[Route]] = [
             authentication.routes, assignments.routes, People(authentication.passwords, makers: makers).routes, managed(domains),
             managed(projects, show: tree.show), managed(roles), managed(regions, isForAll: true),
-            managed(Resources(kind: .service, database: database)), managed(endpoints),
+            managed(Resources(kind: .service, database: database)), managed(.endpoints(in: database)),
             managed(Resources(kind: .policy, database: database)), ProjectTags(database: database).routes,
             Trusts(database: database, makers: makers, trustedNow: authentication.trustedNow, now: makers.now).routes,
             credentials.routes, CredentialRevocation(database: database, credentials: credentials, hashes: hashes).routes,
@@ -308,20 +308,6 @@ package final class IdentityService: Sendable {
             }
         }
         return regions
-    }
-
-    private var endpoints: Resources {
-        var endpoints = Resources(kind: .endpoint, database: database)
-        endpoints.amend = { columns, call, rows in
-            // Older clients call it so, and expect it to be made.
-            guard columns["region_id"]?.text == nil, let region = call.body["endpoint"]?[nonEmpty: "region"]?.string
-            else { return }
-            try rows.run(
-                "INSERT OR IGNORE INTO region (id, description, extra) VALUES (?, '', '{}')", [.text(region)])
-            columns["region_id"] = .text(region)
-        }
-        endpoints.details = { [JSONMember("region", JSONValue($0.text("region_id")))] }
-        return endpoints
     }
 }
 
