@@ -52,6 +52,12 @@ struct UploadSweeperTests {
         try await cluster.stop()
     }
 
+    @Test("a bucket's rest follows its size, and not a replica's timeout")
+    func rest() {
+        #expect(UploadSweeper.rest(afterSearching: .seconds(10), pages: 1_000) == .seconds(990))
+        #expect(UploadSweeper.rest(afterSearching: .seconds(10), pages: 4) < .seconds(60))
+    }
+
     /// Begins an upload with one part.
     private func begin(_ key: String, in cluster: TestCluster) async throws {
         try await cluster.run { loop in

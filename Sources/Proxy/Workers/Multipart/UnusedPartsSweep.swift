@@ -14,6 +14,8 @@ struct UnusedPartsSweep {
     let facts: ContainerFacts
     /// How long `run` has spent on deleting, as opposed to searching.
     var deletingTime = TimeAmount.zero
+    /// How many pages the search has asked for.
+    var pageCount = 0
 
     private struct Marker {
         let name: [UInt8]
@@ -42,7 +44,7 @@ struct UnusedPartsSweep {
         var query = ListTable(
             table: bucket.address(0), limit: Self.pageSize, marker: UploadName.completed, prefix: UploadName.completed)
         var isClean = true
-        while let page = await walk.list(bucket, query.within(bucket.shareRange)) {
+        while let page = await search(query.within(bucket.shareRange), isStored: true) {
             // The objects have to be asked with the base that the bucket has now.
             guard page.state.head?.base == facts.base else { return false }
             let now = loop.timestamps.trustedSeconds
@@ -65,12 +67,17 @@ struct UnusedPartsSweep {
 
     // MARK: Finding unused parts
 
+    private mutating func search(_ query: ListTable, isStored: Bool) async -> TablePage? {
+        pageCount += 1
+        return await walk.list(bucket, query, isStored: isStored)
+    }
+
     /// The markers whose parts no listed object has, and no open upload is about to use. `nil` if a listing fails.
     ///
     /// The order of the listings keeps a concurrent change from slipping between them: an upload is an object before it
     /// closes, and an object is a version before its key points elsewhere. Versions are listed in every bucket, because
     /// it may have begun to keep them since the sweep began.
-    private func findUnlisted(_ markers: [Marker]) async -> [Marker]? {
+    private mutating func findUnlisted(_ markers: [Marker]) async -> [Marker]? {
         let uploads = markers.filter { $0.endOfGrace != nil }.map {
             KeyRange(after: UploadName.upload($0.key, []), through: UploadName.upload($0.key, [255]))
         }
@@ -87,15 +94,15 @@ struct UnusedPartsSweep {
     }
 
     /// Lists ascending ranges. After each page it skips the rows before the next range.
-    private func uploadIDs(in ranges: [KeyRange], hidesVersions: Bool = false, _ id: (TableRow) -> [UInt8]?) async
-        -> Set<[UInt8]>?
-    {
+    private mutating func uploadIDs(
+        in ranges: [KeyRange], hidesVersions: Bool = false, _ id: (TableRow) -> [UInt8]?
+    ) async -> Set<[UInt8]>? {
         var query = ListTable(table: bucket.address(0), limit: Self.lookupSize, endMarker: ranges.last?.end ?? [])
         var left = ranges[...]
         var ids: Set<[UInt8]> = []
         while let range = left.first {
             if query.marker.lexicographicallyPrecedes(range.after) { query.marker = range.after }
-            guard let page = await walk.list(bucket, hidesVersions ? query.withoutVersions : query, isStored: false)
+            guard let page = await search(hidesVersions ? query.withoutVersions : query, isStored: false)
             else { return nil }
             ids.formUnion(page.rows.compactMap(id))
             guard let next = page.next else { break }

@@ -26,6 +26,8 @@ package final class UploadSweeper: @unchecked Sendable {
     private static let maxRemembered = 100_000
     /// A bucket rests this many times as long as its search has taken. Writers with a quota may wait for the next one.
     private static let restFactor: Int64 = 99
+    /// A page that takes longer has waited for an unreachable replica, which says nothing about the bucket's size.
+    private static let maxPageTime = TimeAmount.milliseconds(100)
 
     /// - Parameters:
     ///   - interval: from the end of a pass to the next one.
@@ -75,8 +77,11 @@ package final class UploadSweeper: @unchecked Sendable {
         var sweep = UnusedPartsSweep(walk: walk, control: control, bucket: bucket, facts: facts)
         let isClean = await sweep.run()
         if swept.count >= Self.maxRemembered { swept.removeAll() }
-        let rest = TimeAmount.nanoseconds(
-            (walk.eventLoop.now - began - sweep.deletingTime).nanoseconds * Self.restFactor)
+        let rest = Self.rest(afterSearching: walk.eventLoop.now - began - sweep.deletingTime, pages: sweep.pageCount)
         swept[bucket.shareHash] = (isClean ? state.lastChange : .never, walk.eventLoop.now + rest)
+    }
+
+    static func rest(afterSearching time: TimeAmount, pages: Int) -> TimeAmount {
+        .nanoseconds(min(time.nanoseconds, maxPageTime.nanoseconds * Int64(pages)) * restFactor)
     }
 }
