@@ -158,6 +158,12 @@ class Soak(Run):
         self.elapsed = time.monotonic() - self.began
         self.sampler.ending.set()
         self.sampler.join()
+        self.show_usage()
+
+    def show_usage(self):
+        """Says which bucket holds the space, should that have grown."""
+        for node in self.survivor, self.cluster.site:
+            self.say(f"usage at {node.name}:\n{program.ringfort('usage', '--data', node.data, check=False).stdout}")
 
     def disturb(self, end):
         for fault in self.random.sample(self.faults, len(self.faults)):
