@@ -125,14 +125,9 @@ extension DeviceLog {
     /// Removes the files of blobs whose records are superseded or keeps them for others, all at once: for who drives the device himself.
     func removeRetiredBlobs() {
         // A file that stays is swept at the next start.
-        while let id = nextRetiredBlob() {
+        while let id = catalog.nextRetiredBlob(of: blobs) {
             if !blobs.keep(id) { try? blobs.remove(id) }
         }
-    }
-
-    /// A blob whose record was superseded, or that never got one.
-    func nextRetiredBlob() -> UInt64? {
-        catalog.memory.withLock { $0.retiredBlobs.popLast() } ?? blobs.takeRetired()
     }
 
     /// Commits what is queued, brings the index up to date, gives the directory free. The device answers nothing

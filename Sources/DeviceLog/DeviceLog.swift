@@ -38,8 +38,6 @@ package final class DeviceLog: Sendable {
     package var isRotational: Bool { scheduler.isRotational }
     package var watch: DiskWatch { watched.watch }
     let maintenance = Signal()
-    /// Whether the maintenance thread wants that signal when blobs are retired.
-    let awaitsRetiredBlobs = Atomic(false)
     let compaction = Signal()
     let state: Mutex<State>
     package let lostRecords: LostRecords

@@ -43,7 +43,7 @@ extension DeviceLog {
                     lastWarning = now
                     compaction.raise()
                 }
-                announceRetiredBlobs()
+                if catalog.shouldAnnounceRetiredBlobs() { maintenance.raise() }
                 waitForIndex()
                 gather(&pace)
             }
@@ -59,15 +59,6 @@ extension DeviceLog {
         }
         let pause = pace.pause(lastBatch: stream.lastBatchRecords, lastSync: stream.lastSyncNanoseconds, queued: queue.count)
         if pause > 0 { Pause.microseconds(pause) }
-    }
-
-    /// A whole period's worth of replaced bodies would take much space. A single one can wait.
-    private func announceRetiredBlobs() {
-        guard awaitsRetiredBlobs.load(ordering: .relaxed), catalog.memory.withLock({ $0.retiredBlobs.count > 1 }) else {
-            return
-        }
-        awaitsRetiredBlobs.store(false, ordering: .relaxed)
-        maintenance.raise()
     }
 
     /// Keeps memory bounded when the index is slower than the log.
@@ -88,7 +79,7 @@ extension DeviceLog {
             let now = Monotonic.nanoseconds()
             let pause = removal.pause(now: now)
             let rest = min(pause ?? .max, Self.maintenancePeriod)
-            awaitsRetiredBlobs.store(pause == nil && !isMerging, ordering: .relaxed)
+            catalog.areRetiredBlobsAwaited.store(pause == nil && !isMerging, ordering: .relaxed)
             // A longer rest would also hold up the removal of blobs, which frees space.
             let processor = removal.isUnderWay ? nil : configuration.processor
             waitForMaintenance(milliseconds: isMerging ? pace.rest(now: now, charging: processor) : rest)
@@ -109,7 +100,7 @@ extension DeviceLog {
             if !gauge.canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(
                 blobs, isUrgent: removal.isUnderWay && room <= 0, mayKeep: room > blobs.spareLimit,
-                clock: Monotonic.nanoseconds, next: nextRetiredBlob)
+                clock: Monotonic.nanoseconds, next: { catalog.nextRetiredBlob(of: blobs) })
             // Failures are logged where they happen, and tried again with the next round.
             if catalog.isFlushing { pace.noteFlush(now: Monotonic.nanoseconds()) }
             let isFlushed = (try? finishFlush()) != nil

@@ -35,6 +35,8 @@ final class Catalog: Sendable {
     let classifier: RowClassifier?
     /// Until then, only the tallies that exist are kept up to date.
     let mayBeginTallies = Atomic(false)
+    /// Whether the maintenance thread wants to be woken for retired blobs.
+    let areRetiredBlobsAwaited = Atomic(false)
 
     init(index: any IndexStore, classifier: RowClassifier? = nil) {
         self.index = index
@@ -158,6 +160,20 @@ final class Catalog: Sendable {
             for (segment, bytes) in changes.liveBytes { memory.liveBytes[segment, default: 0] += bytes }
             memory.counters.unidentifiedLosses += changes.losses
         }
+    }
+
+    /// A blob whose record was superseded, or that never got one.
+    func nextRetiredBlob(of blobs: BlobFiles) -> UInt64? {
+        memory.withLock { $0.retiredBlobs.popLast() } ?? blobs.takeRetired()
+    }
+
+    /// True once for each wait. A whole period's worth of replaced bodies would take much space, but one can wait.
+    func shouldAnnounceRetiredBlobs() -> Bool {
+        guard areRetiredBlobsAwaited.load(ordering: .relaxed), memory.withLock({ $0.retiredBlobs.count > 1 }) else {
+            return false
+        }
+        areRetiredBlobsAwaited.store(false, ordering: .relaxed)
+        return true
     }
 
     /// Objects, rows and so on that wait in memory for the next flush.
