@@ -4,10 +4,10 @@ internal import Synchronization
 extension DeviceLog {
     /// The bytes of memory in its caches, by their names in the metrics.
     package var cachedBytes: [String: Int] {
-        let journals = catalog.memory.withLock {
-            $0.journal.byteCount + $0.rowChanges.byteCount + $0.tableChanges.byteCount + $0.linkChanges.byteCount
-        }
-        return ["index_blocks": indexHome.blockCache.inUse, "recent_log": reader.recent.size, "journals": journals]
+        [
+            "index_blocks": indexHome.blockCache.inUse, "recent_log": reader.recent.size,
+            "journals": catalog.journalBytes,
+        ]
     }
 
     /// Samples between two probes of a healthy disk, which only read. A sick one is probed every second, with a write.

@@ -64,6 +64,13 @@ final class Catalog: Sendable {
         }
     }
 
+    /// About how much memory the journals take.
+    var journalBytes: Int {
+        memory.withLock {
+            $0.journal.byteCount + $0.rowChanges.byteCount + $0.tableChanges.byteCount + $0.linkChanges.byteCount
+        }
+    }
+
     // MARK: Lookups. Memory comes first: an entry leaves it only after the index has it.
 
     func object(_ key: ObjectKey, mayBlock: Bool = true) throws(DeviceLogError) -> ObjectEntry? {
