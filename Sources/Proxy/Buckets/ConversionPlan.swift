@@ -69,14 +69,16 @@ struct ConversionPlan {
         let isFreedAtOnce =
             head.storedItem(ConversionItems.policy) == nil && cluster.fragments[head.policy] == nil
             && head.snapshots.seesNothing
-        let twice = min(bytes, max(bytes / Self.shareUnderWay, isFreedAtOnce ? Self.largestBody : Self.bytesPerPass))
+        // Reversing a conversion moves only what that has moved.
+        let moving = policy == head.policy ? moved : bytes
+        let twice = max(bytes / Self.shareUnderWay, isFreedAtOnce ? Self.largestBody : Self.bytesPerPass)
         let newShares = Dictionary(shares(of: policy), uniquingKeysWith: +)
         func peak(beside device: UInt16) -> Int64 {
             let devices = fileSystems[device].map { id in fileSystems.filter { $0.value == id }.map(\.key) } ?? [device]
             let share = devices.reduce(0.0) { $0 + (newShares[$1] ?? 0) }
             let atEnd = devices.reduce(0.0) { $0 + (growth[$1] ?? 0) }
             // A new copy comes before the old one goes, so a conversion that saves space needs some too.
-            return Int64(min(max(atEnd, 0) + share * Double(twice), share * Double(bytes)))
+            return Int64(min(max(atEnd, 0) + share * Double(twice), share * Double(moving)))
         }
         var seen: Set<UInt16> = []
         for (device, _) in shares(of: policy) where !seen.contains(device) {
