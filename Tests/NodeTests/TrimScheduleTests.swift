@@ -35,7 +35,7 @@ struct TrimScheduleTests {
     }
 
     @Test func anIdleNodeTrimsAsSoonAsThereIsEnough() {
-        #expect(trims(cores: 0.01, growthPerCheck: 1 << 20).prefix(3) == [5, 30, 55])
+        #expect(trims(cores: 0.01, growthPerCheck: 1 << 20).prefix(3) == [5, 15, 25])
     }
 
     @Test func whatCannotBeReturnedIsNotTriedAgain() {

@@ -71,7 +71,7 @@ struct TrimSchedule {
     private static let idleShare: UInt64 = 10
     /// From one part in so many on, the node is busy.
     private static let busyShare: UInt64 = 2
-    private static let minimumGrowthBytes = 4 << 20
+    private static let minimumGrowthBytes = 1 << 20
 
     private var lastCheck: (time: UInt64, cpuTime: UInt64)
     private var nextWhileBusy: UInt64
