@@ -13,13 +13,13 @@ from harness.torture_load import content
 FORK_SOURCE = "X-Tigris-Fork-Source-Bucket"
 
 
-class NameTaken(Exception):
-    """By an earlier attempt of the same request, whose response was lost."""
+class Conflict(Exception):
+    """A response of 409: an earlier attempt has taken the name, or a full disk leaves no room for a conversion."""
 
 
 def succeeded(response, what):
     if response.status == 409:
-        raise NameTaken(f"{what}: {response.body[:300]}")
+        raise Conflict(f"{what}: {response.body[:300]}")
     if response.status != 200:
         raise Violation(f"{what} says {response.status} {response.body[:300]}")
     return response
@@ -29,7 +29,7 @@ class SnapshotRounds(Rounds):
     """A snapshot shows each key's last write that was acknowledged before it began, or one begun before it ended."""
 
     feature = "bucket snapshots and forks"
-    excused = (NameTaken, Unavailable)
+    excused = (Conflict, Unavailable)
     pause_seconds = 10
     BUCKETS = ("plain", "versioned", CONVERTED)
 
@@ -94,6 +94,7 @@ class ConversionRounds(Rounds):
     """The workers check their own objects. This one is written before the conversion, and so has to move."""
 
     feature = "conversions"
+    excused = (Conflict, Unavailable)
     pause_seconds = 30
     POLICIES = ("Policy-0", "cold", "lz4")
     PATH = f"/{CONVERTED}?ringfort-storage-policy"
@@ -102,8 +103,7 @@ class ConversionRounds(Rounds):
         bucket, body = Bucket(self.s3, CONVERTED), self.random.randbytes(1_200_000)
         policy = self.POLICIES[self.number % len(self.POLICIES)]
         bucket.put_object(Key="moved", Body=body)
-        response = self.s3.send("PUT", self.PATH, {"x-ringfort-storage-policy": policy})
-        expect(response.status, 200, f"the status of the conversion ({response.body[:300]})")
+        succeeded(self.s3.send("PUT", self.PATH, {"x-ringfort-storage-policy": policy}), "converting")
 
         def has_ended():
             shown = json.loads(succeeded(self.s3.send("GET", self.PATH), "showing the conversion").body)
