@@ -616,15 +616,28 @@ if Context.environment["RINGFORT_FUZZ_BUILD"] != nil {
         "JSON", "Encoding", "Addressing", "Tar", "HTTPServer", "NBD", "DiskImages", "S3Protocol", "Proxy",
         "NetworkAgent", "MinIOStorage",
     ]
-    let fuzzed = optimized + ["Access", "Ring", "HTTPClient", "StorageWire", "DeviceLog", "ClusterMap", "VirtualDisk"]
+    let unoptimized = [
+        "Access", "Ring", "HTTPClient", "StorageWire", "DeviceLog", "ClusterMap", "VirtualDisk", "LocalNode",
+        "VolumeBackups",
+    ]
+    let fuzzed = optimized + unoptimized
     // Of two large modules only the parsers are compiled.
     let parsers = ["MultipartParser", "ParameterizedValue", "QueryParameters", "RangeHeader"]
     let text = ["ASCII", "ByteCursor", "HTTPDate+Parse", "SwiftTimestamp"].map { "Text/\($0).swift" }
     let support = text + ["OperationError.swift", "EncryptionProblem.swift", "HeaderFields.swift"]
+    let webhooks = ["MinIOWebhook", "NotificationTargets", "Setting", "StoreURL", "WebPage"]
+    let history = [
+        "BucketBase", "FillProgress", "KeptName", "RecordLabel", "SegmentContainer", "Snapshot", "SnapshotCatalog",
+        "SnapshotSpace",
+    ]
+    let metadata =
+        history.map { "Snapshots/\($0)" }
+        + ["Buckets/CompressedItem", "Manifests/UploadName", "Usage/SpaceUsage", "Usage/UsageHistory"]
     let parts: [String: (sources: [String], dependencies: [Target.Dependency])] = [
         "Proxy": (
-            parsers.map { "Gateway/HTTP/\($0).swift" } + support.map { "Values/\($0)" },
-            ["Access", "HTTPServer", "S3Protocol", "StorageWire", nioCore]
+            parsers.map { "Gateway/HTTP/\($0).swift" } + support.map { "Values/\($0)" }
+                + webhooks.map { "Values/Settings/\($0).swift" } + metadata.map { "Metadata/\($0).swift" },
+            ["AMQP", "Access", "HTTPClient", "HTTPServer", "JSON", "S3Protocol", "StorageWire", "Zlib", nioCore]
         ),
         "NetworkAgent": (["DNS/DNSQuery.swift"], ["Addressing"]),
     ]

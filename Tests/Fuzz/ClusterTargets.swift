@@ -18,6 +18,12 @@ func wireMessage(_ input: [UInt8]) {
     checkRoundTrip(bytes) { try ObjectHead(decoding: $0).encoded() }
     checkRoundTrip(bytes) { try TableHead(decoding: $0).encoded() }
     checkRoundTrip(bytes) { try ContainerRowValue(decoding: $0).encoded() }
+    checkRoundTrip(bytes) { try TableTally(decoding: $0).encoded() }
+    if let report = ProcessFormats.Report(decoding: bytes) {
+        check(ProcessFormats.Report(decoding: report.encoded) == report, "what was written can be read again")
+    }
+    let spans = input.withUnsafeBytes { ListingSpan.any(in: $0) } ?? []
+    check(spans.allSatisfy { $0.bytes.upperBound <= input.count }, "a listing's entries lie inside its page")
 }
 
 private let credentials = ClusterKey([UInt8]("a key that no seed has")).map { key in

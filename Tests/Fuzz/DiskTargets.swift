@@ -53,7 +53,8 @@ func virtualDisk(_ input: [UInt8]) {
     checkRoundTrip(bytes) { try BatchIndex(tail: $0, name: "").encoded() }
 }
 
-/// The records of a device's only segment. The device is recovered without an index, read, written and opened again.
+/// The records of a device's only segment, whose first bytes are also its fences. The device is recovered without an
+/// index, read, written and opened again.
 func deviceLog(_ input: [UInt8]) throws {
     let (segment, objects, tables) = repairedSegment(input)
     let files = MemoryFileSystem()
@@ -70,6 +71,10 @@ func deviceLog(_ input: [UInt8]) throws {
         for name in files.list(folder) { try files.remove("\(folder)/\(name)") }
     }
     try segment.withUnsafeBytes { try files.open("/d/log/00000001.segment", .create).write($0, at: 0) }
+    var fences = [UInt8]("RFFN") + input.prefix(input.count % 64)
+    let checksum = fences.withUnsafeBytes { CRC32C.checksum($0) }
+    fences += withUnsafeBytes(of: checksum.littleEndian) { Array($0) }
+    try fences.withUnsafeBytes { try files.open("/d/fences", .create).write($0, at: 0) }
 
     guard let log = try? open() else { return check(false, "damaged records do not stop a device") }
     for key in objects {

@@ -1,6 +1,8 @@
 import CMinIOStorage
+import LocalNode
 
 @testable import MinIOStorage
+@testable import Proxy
 
 /// A file of a MinIO's drive. Input that does not begin like an `xl.meta` also becomes the list of versions in one.
 func minIODrive(_ input: [UInt8]) {
@@ -27,4 +29,21 @@ func minIODrive(_ input: [UInt8]) {
         guard version.size > 0 else { continue }
         check((try? version.read(version.size - 1..<version.size)) == nil, "nothing is read without its shards")
     }
+}
+
+/// MinIO's file of variables. Its lines are also the values that `mc admin config set` gives a webhook.
+func minIOSettings(_ input: [UInt8]) throws {
+    var values: [String: String] = [:]
+    for line in input.split(separator: 10) {
+        let (key, value) = Array(line).cut(at: UInt8(ascii: "="))
+        values[key.text] = value.text
+    }
+    var webhook = MinIOWebhook(name: "a")
+    if (try? webhook.apply(values)) != nil {
+        check(MinIOWebhook.all(in: webhook.entry) == [webhook], "a webhook's values make that one target")
+    }
+    var variables = try MinIOVariables(["MINIO_CONFIG_ENV_FILE": "/file"]) { $0 == "/file" ? input.text : nil }
+    _ = variables.takeSessionLifetime()
+    for name in variables.names(beginningWith: "MINIO_ROOT_") { _ = try variables.take(name) }
+    _ = try variables.finish()
 }

@@ -9,7 +9,8 @@ let targets: [String: Target] = [
     "signed-chunks": signedChunks, "form": form, "form-policy": formPolicy, "policy": policy, "s3-xml": s3XML,
     "json": json, "tar": tar, "addresses": addresses, "dns": dns, "disk-image": diskImage, "nbd": nbd,
     "virtual-disk": virtualDisk, "wire-message": wireMessage, "wire-frames": wireFrames, "device-log": deviceLog,
-    "ring": ring, "cluster-map": clusterMap, "minio-drive": minIODrive,
+    "ring": ring, "cluster-map": clusterMap, "minio-drive": minIODrive, "minio-settings": minIOSettings,
+    "site-entry": siteEntry, "site-record": siteRecord, "bucket-history": bucketHistory, "backup-pack": backupPack,
 ]
 
 guard let name = CommandLine.arguments.dropFirst().first, let chosen = targets[name] else {

@@ -1,13 +1,16 @@
 """The first inputs of each target, from the literals in our unit tests, from our fixtures and from qemu-img."""
 
+import base64
 import gzip
 import io
+import json
 import re
 import struct
 import subprocess
 import sys
 import tarfile
 import tempfile
+import zlib
 from functools import cache
 from pathlib import Path
 
@@ -211,6 +214,70 @@ def minio_files():
     ]
 
 
+def minio_settings():
+    webhook = b"endpoint=https://u:p@host/a\nauth_token=Bearer t\nenable=off"
+    variables = b'# a\nexport MINIO_ROOT_USER="a"\nMINIO_ROOT_PASSWORD_FILE=/file\nMINIO_STS_DURATION=48h\n'
+    return [webhook, variables, *literals("Tests/**/MinIO*", like=rb"MINIO_\w+ *=")]
+
+
+def wire_messages():
+    """The fixture has the messages of 1.0. These are the later ones: journals, comparisons of tables, and fences."""
+    table, key = "0001" + "01" + "aa" * 16, "aa" * 16
+    one, name = f"{1:016x}", "00000001000161"
+    journal = "46" + "0001000a" + "0000000100000003"
+    later = [journal + step for step in ("01000201" + one, "02" + one * 2 + "00000001" + one, f"03{one}00000001{key}")]
+    later += ["4b01" + "0001000201" + one * 2, f"4b02{table}{name}00000004{one}", f"11{table}0600"]
+    later += [f"50000101{one}{key}{one}", f"50000102{one}{key}"]
+    later += [f"46{one}01{one}00000001{one}", f"47000000010000000100000001{key}", f"500100000001{key}{one}"]
+    later += [f"4b010000000100000003{one}", f"4b02{name}00000000{one}"]
+    return golden_wire("request", "reply") + [bytes.fromhex("0114" + text) for text in later]
+
+
+SITE_FIELDS = {
+    "user a u 1": {
+        "name": "u", "created": "1", "secret": "key", "path": "/", "role:.admin": "", "group:RFID": "", "attach:p": "",
+        "policy:p": '{"Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]}',
+    },
+    "user a n 2": {"name": "n", "created": "2", "secret": "key", "path": "/", "maker:-": "a:a"},
+    "policy a p": {"name": "policy/p", "created": "2", "secret": "-", "path": "/"},
+    "mark ringfort.revoked id-1": {"mark": "off"},
+}  # fmt: skip
+
+
+def site_entries():
+    for name, fields in SITE_FIELDS.items():
+        yield "\n".join([name, *(f"{field} {value}" for field, value in fields.items())]).encode()
+
+
+def site_records():
+    for past in [], [3, 5]:
+        registers = {
+            field: {"value": base64.b64encode(value.encode()).decode(), "id": 7, "past": past, "time": 2}
+            for field, value in (SITE_FIELDS["user a u 1"] | {"exists": ""}).items()
+        }
+        yield json.dumps({"registers": registers}).encode()
+
+
+def bucket_items():
+    """A catalog, two bases, the space of snapshots, a usage history, a compressed item, a label and a kept name."""
+    snapshot = b"\0\1s" + struct.pack(">QQqqqBQ", 1, 9, 0, 2, 3, 2, 1) + b"\3\0\1i" + b"\0\1\0\1f" + bytes(8)
+    return [
+        struct.pack(">BQQBH", 1, 2, 2, 0, 1) + snapshot,
+        b"\1\0\1a\0\1b" + struct.pack(">QQQB", 0, 1, 9, 0x11),
+        b"\2\0\2id",
+        struct.pack(">BqQq", 1, 5, 1, 3),
+        struct.pack(">BBi10q", 1, 5, 20000, *range(10)),
+        b"\0\1\0\0\0\3" + zlib.compress(b"abc"),
+        b"a/b;swift_kept=81,2946,2946,0;swift_epoch=3",
+        b"\0\0kname\0\1" + b"%016x" % 3,
+    ]
+
+
+def pack_tables():
+    table = struct.pack(">BHIQ16x", 1, 2, 7, 9) + 2 * struct.pack(">32xIIQ", 100, 1, 0)
+    return [table, 2 * table, b"00000007.2." + b"a" * 32]
+
+
 def requests():
     texts = literals("Tests/HTTPServerTests/*", like=rb"\r\n")
     head = b"PUT /a HTTP/1.1\r\nHost: h\r\n"
@@ -239,10 +306,15 @@ TARGETS = {
     "disk-image": (images, "Platform/Libraries/DiskImages/[FPV]*"),
     "nbd": (nbd_sessions, "NBD/Negotiation"),
     "virtual-disk": (virtual_disk_objects, None),
-    "wire-message": (lambda: golden_wire("request", "reply"), None),
+    "wire-message": (wire_messages, None),
     "wire-frames": (wire_streams, None),
     "device-log": (log_records, None),
     "ring": (rings, "Ring/**/*"),
     "cluster-map": (cluster_maps, "ClusterMap/*"),
     "minio-drive": (minio_files, "MinIOStorage/**/*"),
+    "minio-settings": (minio_settings, "**/MinIO[VW][ae]*"),
+    "site-entry": (site_entries, "Base/Access/Sites/*"),
+    "site-record": (site_records, "Base/Access/Sites/*"),
+    "bucket-history": (bucket_items, "Proxy/Metadata/Snapshots/RecordLabel"),
+    "backup-pack": (pack_tables, None),
 }
