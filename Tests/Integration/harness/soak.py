@@ -30,7 +30,7 @@ from harness.waiting import eventually
 
 # `power` would restart every node, so it comes once, after the last sample. `grow` would add a node.
 FAULTS = [name for name in torture_faults.names() if name not in ("power", "grow")]
-WORKER_FEATURES = ("Swift", "S3", "multipart uploads", "copies", "SSE-S3", "SSE-KMS", "transitions")
+WORKER_FEATURES = ("Swift", "S3", "multipart uploads", "copies", "SSE-S3", "SSE-KMS")
 # Of each worker. A copy stays in its bucket only with a multiple of their number.
 KEYS = 6 * len(BUCKETS)
 

@@ -127,8 +127,6 @@ class S3Worker(Worker):
         self.did("S3")
         if bucket in ENCRYPTION and headers["X-Amz-Server-Side-Encryption"] == ENCRYPTION[bucket]["SSEAlgorithm"]:
             self.did("SSE-KMS" if bucket == "kms" else "SSE-S3")
-        if headers["X-Amz-Storage-Class"] == "COLD" and bucket == "tiered":
-            self.did("transitions")
 
     def authorize(self, node, method, path, body, headers):
         return path, self.cluster.sign(node, method, path, body, headers)

@@ -244,6 +244,24 @@ class ExpiryRounds(Rounds):
         expect(status, 201, f"the status of the PUT of {key}")
 
 
+class TransitionRounds(Rounds):
+    """The workers replace most objects of this bucket before its rule has moved them."""
+
+    feature = "transitions"
+    pause_seconds = 30
+
+    def round(self, name):
+        bucket, body = Bucket(self.s3, "tiered"), self.body()
+        bucket.put_object(Key="moved", Body=body)
+
+        def has_moved():
+            found = bucket.get_object(Key="moved")
+            expect(found["Body"], body, "the object that moves")
+            return found.get("StorageClass") == "COLD"
+
+        within_deadline(has_moved, "the object moves to its storage class")
+
+
 class ReplicationRounds(Rounds):
     feature = "replication to a site"
 
@@ -354,4 +372,4 @@ class AuditRounds(Rounds):
         within_deadline(is_recorded, f"the requests for {name} are in the audit log")
 
 
-KINDS = (LockRounds, ExpiryRounds, ReplicationRounds, LinkRounds, NotificationRounds, AuditRounds)
+KINDS = (LockRounds, ExpiryRounds, TransitionRounds, ReplicationRounds, LinkRounds, NotificationRounds, AuditRounds)
