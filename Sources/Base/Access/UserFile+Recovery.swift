@@ -3,9 +3,8 @@ extension UserFile {
     /// Calls `body` with each entry and its secrets in the clear. What only concerns this cluster's tokens, freed
     /// names or site link is left out, and so are the `SiteIdentities` but one.
     package func exportEntries(_ body: ([UInt8]) throws -> Void) rethrows {
-        let horizon = siteHorizonEntry
         for entry in entries.values where entry.user.signOut == nil && !SiteIdentities.isLocal(entry, to: self) {
-            guard entry.user.account != FreedNames.account, entry.user.qualifiedName != horizon else { continue }
+            guard entry.user.account != FreedNames.account else { continue }
             let end = entry.line.lastIndex(of: UInt8(ascii: " ")) ?? 0
             var text = Array(entry.line[..<end])
             text.append(UInt8(ascii: "\n"))

@@ -4,10 +4,7 @@ internal import Synchronization
 extension DeviceLog {
     /// The bytes of memory in its caches, by their names in the metrics.
     package var cachedBytes: [String: Int] {
-        [
-            "index_blocks": indexHome.blockCache.inUse, "recent_log": reader.recent.size,
-            "journals": catalog.journalBytes,
-        ]
+        ["index_blocks": indexHome.blockCache.inUse, "recent_log": reader.recent.size, "journals": catalog.journalSize]
     }
 
     /// Samples between two probes of a healthy disk, which only read. A sick one is probed every second, with a write.

@@ -65,7 +65,7 @@ final class Catalog: Sendable {
     }
 
     /// About how much memory the journals take.
-    var journalBytes: Int {
+    var journalSize: Int {
         memory.withLock {
             $0.journal.byteCount + $0.rowChanges.byteCount + $0.tableChanges.byteCount + $0.linkChanges.byteCount
         }

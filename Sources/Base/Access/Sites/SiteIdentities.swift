@@ -87,6 +87,7 @@ package struct SiteIdentities {
 
     /// Whether a copy of the cloud leaves the entry out. It has that of the first project, which names the site.
     static func isLocal(_ entry: UserEntry, to file: UserFile) -> Bool {
+        if entry.user.qualifiedName == file.mark(UserFile.siteMarkName)?.qualifiedName { return true }
         let kept = projectPrefix + firstProject + [UInt8(ascii: ".")] + file.siteName
         return entry.user.account == account && (entry.isRemoved || entry.user.name != kept)
     }

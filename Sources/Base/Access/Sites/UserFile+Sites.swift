@@ -62,13 +62,10 @@ package struct SiteIndex: Sendable {
 extension UserFile {
     /// While the site is linked, a client's change is at least so many ticks after the last, so that it beats the link's.
     static let siteStep: UInt64 = 1024
-    private static let siteMarkName = Array("site-link".utf8)
+    static let siteMarkName = Array("site-link".utf8)
 
     /// When this site last had nothing to tell its linked site. No later removal is freed. `nil` without a link.
     package var siteHorizon: UInt64? { mark(Self.siteMarkName).flatMap { UInt64($0.key.siteText) } }
-
-    /// The qualified name of the entry that has `siteHorizon`.
-    var siteHorizonEntry: [UInt8]? { mark(Self.siteMarkName)?.qualifiedName }
 
     package mutating func setSiteHorizon(_ time: UInt64?, now: UInt64) throws(Failure) {
         if let time {
