@@ -87,14 +87,18 @@ package final class LibvirtDriver: HypervisorDriver {
         let daemon = try LibvirtDaemon(directory: directory, virtType: .qemu)
         let guests = try DirectoryListing.names(in: daemon.guests).filter(UUIDText.isOne)
         let connection = guests.isEmpty ? nil : try daemon.connect { _, _ in }
+        var exports: [(files: GuestDirectory, disks: [GuestDisk])] = []
         for id in guests {
             if let domain = try connection?.domain(id) {
                 try cutPower(domain)
                 try domain.undefine()
             }
             let files = GuestDirectory(path: "\(daemon.guests)/\(id)")
-            try files.stopExports(try files.load()?.disks ?? [])
+            let disks = try files.load()?.disks ?? []
+            try files.askExportsToStop(disks)
+            exports.append((files, disks))
         }
+        for (files, disks) in exports { try files.stopExports(disks) }
         try daemon.stop()
         return guests.count
     }

@@ -68,13 +68,20 @@ struct GuestDirectory {
         for disk in writable { try wait(for: "active\n", from: disk) }
     }
 
-    func stopExports(_ disks: [GuestDisk]) throws {
+    /// Does not wait, so that exports wait side by side for a store that is unreachable.
+    func askExportsToStop(_ disks: [GuestDisk]) throws {
         for disk in disks {
             // The export of the firmware volume saves the TPM's last state when it ends.
-            let tpm = disk.isFirmware ? SoftwareTPM(guest: self) : nil
-            try tpm?.stop()
+            if disk.isFirmware { try SoftwareTPM(guest: self).stop() }
+            export(disk).send(SIGTERM)
+        }
+    }
+
+    func stopExports(_ disks: [GuestDisk]) throws {
+        try askExportsToStop(disks)
+        for disk in disks {
             try export(disk).stop(timeout: Self.exportStopTimeout)
-            try tpm?.removeState()
+            if disk.isFirmware { try SoftwareTPM(guest: self).removeState() }
             for file in ["\(export(disk).base).pid", "\(path)/\(disk.socketName)"] { try Files.remove(file) }
         }
     }
