@@ -79,7 +79,7 @@ class MistakeTests(unittest.TestCase):
 
         await_responses_from("web-0", "web-1")
         cloud.openstack("instance", "update", cloud.settle(instance), "--is-public")
-        database = cloud.client(PostgreSQL, cloud.settle(instance)).wait()
+        database = cloud.client(PostgreSQL, cloud.settle(instance), authority=cloud.authority(instance)).wait()
 
         def has_archive():
             return (cloud.instance(instance).get("archive") or {}).get("restorable_from")
