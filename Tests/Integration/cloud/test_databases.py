@@ -4,6 +4,7 @@
 import base64
 import concurrent.futures
 import contextlib
+import functools
 import json
 import os
 import re
@@ -606,19 +607,42 @@ class DatabaseTests(DatabaseTestCase):
 class ArchiveTests(DatabaseTestCase):
     variables = ("RINGFORT_TEST_METERING=1",)
 
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.admin.register(SECURE)
+
+    def command(self, *words):
+        """Runs `ringfort` as the test's user."""
+        name = self.user.cloud.name
+        own = {**self.store.variables(), "OS_USERNAME": name, "OS_PROJECT_NAME": name, "OS_PASSWORD": "secret"}
+        return subprocess.run([ringfort.BINARY, *words], env={**os.environ, **own}, capture_output=True, text=True)
+
+    def test_a_deleted_instance_comes_back_from_the_trash(self):
+        instance = self.user.create(datastore="secure", name="shop", access={"allowed_cidrs": ["10.1.0.0/25"]})
+        before = self.admin.show(instance)
+        self.user.remove(instance)
+
+        self.agents.overrides = {"prepare": refuse("invalid", "Not today.")}
+        failed = self.command("trash", "restore", "shop")
+        self.assertEqual(failed.returncode, 1, failed.stdout)
+        self.assertIn("Not today. It is still in the trash.", failed.stderr)
+
+        self.agents.overrides = {}
+        done = self.command("trash", "restore", "shop")
+        self.assertEqual(done.stdout, f"Restored the database shop ({instance}).\n", done.stderr)
+        after, kept = self.admin.show(instance), ("status", "ip", "volume_id", "access")
+        self.assertEqual([after[field] for field in kept], [before[field] for field in kept])
+        self.assertEqual([self.agent(instance).given["address"]], before["ip"])
+        self.assertEqual(json.loads(self.command("trash", "list", "--json").stdout)["items"], [])
+
     def test_a_certificate_an_archive_and_a_restore_in_place(self):
-        self.admin.register(SECURE)
         instance = self.user.create(datastore="secure", name="shop")
         agent, shown = self.agent(instance), self.user.show(instance)
         address, name = shown["ip"][0], self.user.cloud.name
         self.assertEqual(shown["tls"], {"port": 4002, "connection": f"secure://USER@{address}:4002"})
         self.assertEqual(agent.given["address"], address)
-        own = {**self.store.variables(), "OS_USERNAME": name, "OS_PROJECT_NAME": name, "OS_PASSWORD": "secret"}
-
-        def command(*words):
-            words = [ringfort.BINARY, "database", *words]
-            return subprocess.run(words, env={**os.environ, **own}, capture_output=True, text=True)
-
+        command = functools.partial(self.command, "database")
         authority = self.store.scratch / "ca.pem"
         authority.write_text(command("certificate", "shop").stdout)
         verify = ["openssl", "verify", "-CAfile", authority, "-purpose", "sslserver", "-verify_ip", address]

@@ -84,9 +84,10 @@ package struct TrashClient {
             let instance = try session.wait { () -> DatabaseInstanceView? in
                 let instance = try session.get(
                     DatabaseInstanceView.self, .database, "/instances/\(restored.resourceID)")
-                return ["BUILD", "REBOOT"].contains(instance.status) ? nil : instance
+                return instance.status == "BUILD" ? nil : instance
             }
-            return instance.isReady ? nil : instance.fault?.message ?? "Its status is \(instance.status)."
+            // A schedule may have begun a backup by now.
+            return instance.launchedAt != nil ? nil : instance.fault?.message ?? "Its status is \(instance.status)."
         }
     }
 
