@@ -122,7 +122,7 @@ struct TrashCommand: ParsableCommand {
 
 extension Confirmation {
     /// The question before a deletion that the trash can undo.
-    func askToDelete(in session: CloudSession) -> (String) throws -> Void {
-        { if isNeeded { try ask($0, warning: session.deletionNotice) } }
+    func askToDelete(in session: CloudSession) -> (_ projects: Set<String>) throws -> Void {
+        { if isNeeded { try ask("Delete?", warning: session.deletionNotice(for: $0)) } }
     }
 }

@@ -110,12 +110,14 @@ class TrashTests(CommandTestCase):
         self.assertEqual(self.admin("GET", f"/volume/v3/trash?project_id={self.api.project}")["items"], [])
 
     def test_the_question_before_a_deletion_says_what_is_true(self):
-        self.volumes.make("volume", size=1, name="data")
+        volume = self.volumes.make("volume", size=1, name="data")
         for time, notice in (("12h", "keeps what you delete for 12 hours"), ("0", "This cannot be undone.")):
             self.as_admin("trash", "set", "--expire-after", time, "--project", self.api.name)
-            self.assertEqual(
-                Terminal(self, "volume", "delete", "data").expect(notice).expect("[y/N]", "\n").finish(), 1
-            )
+            # The administrator's own project keeps the default.
+            for words in (["data"], [volume, "--data", self.store.data]):
+                terminal = Terminal(self, "volume", "delete", *words).expect("[y/N]", "\n")
+                self.assertIn(notice.encode(), terminal.screen)
+                self.assertEqual(terminal.finish(), 1)
 
     def test_the_manual(self):
         self.variables |= self.store.variables()

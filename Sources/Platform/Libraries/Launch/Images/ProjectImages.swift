@@ -49,14 +49,14 @@ package struct ProjectImages {
     }
 
     /// Finds every image before it calls `confirm`.
-    package func delete(_ names: [String], confirm: (String) throws -> Void) throws -> CommandResult {
+    package func delete(_ names: [String], confirm: (_ projects: Set<String>) throws -> Void) throws -> CommandResult {
         guard names.count <= Self.maxDeleted else { throw LaunchError("name at most \(Self.maxDeleted) images") }
         var seen: Set<String> = []
         let images = try names.map { try find($0) }.filter { seen.insert($0.id).inserted }
         for image in images {
             log.step("To be deleted: \(image.title) (\(image.id))\(try session.mention(image.owner))")
         }
-        try confirm("Delete?")
+        try confirm(Set(images.map { $0.owner ?? session.project }))
         var failures: [String] = []
         for image in images {
             do {

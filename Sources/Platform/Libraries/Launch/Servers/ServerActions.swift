@@ -39,7 +39,7 @@ package struct ServerActions {
     }
 
     /// Says what will be lost before it calls `confirm`.
-    package func delete(confirm: (String) throws -> Void) throws -> CommandResult {
+    package func delete(confirm: (_ projects: Set<String>) throws -> Void) throws -> CommandResult {
         // The API would let an administrator ignore the lock.
         if let locked = servers.first(where: \.locked) {
             throw LaunchError("the server \(locked.name) is locked; nothing was deleted")
@@ -55,7 +55,7 @@ package struct ServerActions {
             let title = "\(server.name) (\(server.id))\(try session.mention(server.projectID))"
             log.step("To be deleted: " + ([title] + losses).joined(separator: ", "))
         }
-        try confirm("Delete?")
+        try confirm(Set(servers.map(\.projectID)))
         try forEach(servers) { server in
             try session.send(.compute, "DELETE", "/servers/\(server.id)")
             return {

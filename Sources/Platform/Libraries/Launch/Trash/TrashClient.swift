@@ -194,9 +194,11 @@ extension CloudSession {
         return try get(Received<TrashLimitsView>.self, .volume, "/trash_limits", query)
     }
 
-    /// What a question says before a server, a volume or an image is deleted. Other clouds have no trash.
-    package var deletionNotice: String {
-        (try? trashLimits(of: scope).view.notice) ?? TrashLimitsView().notice
+    /// What a question says before servers, volumes or images of these projects are deleted: the shortest time that a
+    /// trash keeps them. Other clouds have no trash.
+    package func deletionNotice(for projects: Set<String>) -> String {
+        let limits = projects.map { (try? trashLimits(of: scope(of: $0)).view) ?? TrashLimitsView() }
+        return (limits.min { $0.seconds < $1.seconds } ?? TrashLimitsView()).notice
     }
 }
 

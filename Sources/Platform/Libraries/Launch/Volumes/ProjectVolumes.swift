@@ -41,7 +41,7 @@ package struct ProjectVolumes {
     }
 
     /// Finds and checks every volume before it calls `confirm`.
-    package func delete(_ names: [String], confirm: (String) throws -> Void) throws -> CommandResult {
+    package func delete(_ names: [String], confirm: (_ projects: Set<String>) throws -> Void) throws -> CommandResult {
         guard names.count <= Self.maxDeleted else { throw LaunchError("name at most \(Self.maxDeleted) volumes") }
         var seen: Set<VolumeID> = []
         let ids = try names.map { try session.volumeID($0) }.filter { seen.insert($0).inserted }
@@ -55,7 +55,7 @@ package struct ProjectVolumes {
             let place = try session.mention(volume.projectID)
             log.step("To be deleted: \(volume.title) (\(volume.size) GiB, \(volume.id))\(place)")
         }
-        try confirm("Delete?")
+        try confirm(Set(volumes.map { $0.projectID ?? session.project }))
         var failures: [String] = []
         for volume in volumes {
             do { try delete(volume) } catch { failures.append("\(volume.title): \(error)") }
