@@ -12,8 +12,8 @@ import Testing
     private struct Store {
         let cluster: TestCluster
 
-        init() async throws {
-            cluster = try await TestCluster()
+        init(limits: StoreLimits = TestCluster.limits) async throws {
+            cluster = try await TestCluster(limits: limits)
             try await create("c")
         }
 
@@ -192,21 +192,36 @@ import Testing
     }
 
     @Test func aMigrationNoticesABodyThatIsLostApartFromItsRecord() async throws {
-        let store = try await Store()
-        let cluster = store.cluster
+        var limits = TestCluster.limits
+        limits.largestReplicatedBody = 1_000
+        let store = try await Store(limits: limits)
+        let (cluster, body) = (store.cluster, [UInt8](repeating: 7, count: 10_000))
         try await store.create("filled", items: [BucketBase.migrated])
-        await store.put("large", String(repeating: "7", count: 100_000), in: "filled")
+        // In the log, because the file system in memory has no hard links.
+        for device in 0..<3 {
+            try cluster.store(body, as: cluster.target("source"), at: Timestamp(ticks: 1_000), on: device)
+        }
         let link = try await cluster.run { loop -> PathHash? in
-            let place = cluster.target("linked", in: "filled")
-            guard let large = try await loop.records.open(cluster.target("large", in: "filled")) else { return nil }
-            let copy = try await RecordCopy(loop, of: large, to: place)
-            _ = try await copy.upload.commit(copy.head)
-            return try await loop.records.open(place)?.sources.first?.extent.hash
+            let source = try #require(try await loop.records.open(cluster.target("source")))
+            let target = cluster.target("linked", in: "filled")
+            let upload = ObjectUpload(loop, to: target, length: Int64(body.count))
+            guard await upload.share(source.sources, etag: BodyDigest.md5(body)) else { return nil }
+            let whole = try await upload.finish()
+            let head = ObjectHead(target, etag: whole.etag, size: whole.size, metadata: ObjectMetadata(contentType: []))
+            try await loop.records.commit(upload, head)
+            return try await loop.records.open(target)?.sources.first?.extent.hash
         }
         let (hash, buckets) = (try #require(link), ForeignBuckets(await store.bound()))
         #expect(try buckets.loss(account: "a", bucket: "filled", readsObjects: true) == nil)
 
-        _ = try await cluster.run { try await $0.records.discard(cluster.target("", in: "filled").link(hash, in: 0)) }
+        await cluster.run { loop in
+            for device in UInt16(0)..<3 {
+                let deletion = DeleteObject(
+                    address: ObjectAddress(device: device, policy: 0, hash: hash), timestamp: loop.timestamps.next(),
+                    row: nil, name: [])
+                _ = await loop.replicas.ask(.deleteObject(deletion), device: device, timeout: loop.limits.writeTimeout)
+            }
+        }
         #expect(try buckets.loss(account: "a", bucket: "filled", readsObjects: true)?.hasSuffix("/linked") == true)
         try await cluster.stop()
     }
