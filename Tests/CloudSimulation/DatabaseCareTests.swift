@@ -148,7 +148,7 @@ final class DatabaseCareTests {
     }
 
     @Test(arguments: [-30, 30])
-    func aWrongClockExpiresNoBase(daysAhead: Int) throws {
+    func aWrongClockExpiresNoBaseAndStopsNoArchiving(daysAhead: Int) throws {
         let id = try owner.newArchivedInstance()
         let first = try #require(try archives(id).last?.bases.first)
         let context = try #require(owner.databases.services[cloud.node.name]).context
@@ -160,6 +160,7 @@ final class DatabaseCareTests {
             try retention.run { true }
             cloud.time.run(upTo: .seconds(70))
             try retention.run { true }
+            #expect(try Int(cloud.time.now / 1000) - (archives(id).last?.completeUntil ?? 0) < 60_000)
         }
         let archive = try #require(try archives(id).last)
         #expect(archive.bases.count > 1 && archive.bases.first?.backupID == first.backupID && archive.firstKept == 0)

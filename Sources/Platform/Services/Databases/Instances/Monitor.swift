@@ -16,12 +16,15 @@ struct Monitor: Sendable {
     let context: Context
 
     func probeAllDue() throws {
+        // A probe in the future is from a wrong clock. Waiting for that time would stop the archiving of the log.
+        let recent = [context.now - Self.interval, context.now + Self.interval].map { SQLValue.integer(Int64($0)) }
         let due = try context.read {
             try $0.rows(
                 """
                 SELECT id, project_id FROM instance
-                WHERE probed_at < ? AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup') ORDER BY id
-                """, [.integer(Int64(context.now - Self.interval))])
+                WHERE (probed_at < ? OR probed_at > ?) AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup')
+                ORDER BY id
+                """, recent)
         }
         for row in due { try submit(row.value("id"), of: row.value("project_id")) }
     }
