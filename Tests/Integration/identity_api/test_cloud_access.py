@@ -40,6 +40,10 @@ class CloudAccessTestCase(AdminTestCase):
         self.assertEqual(status, 201, document)
         return document[kind]
 
+    def add_role(self, name):
+        if name not in self.roles:
+            self.roles[name] = self.make("role", name=name)["id"]
+
     def make_image(self, token=None, **fields):
         described = {"disk_format": "raw", "container_format": "bare", **fields}
         image = json.loads(self.image("POST", "images", token, described).body)["id"]
@@ -97,7 +101,7 @@ class AccessTests(CloudAccessTestCase):
             self.assertEqual({one["domain_id"] for one in self.identity("GET", kind, token)[1][kind]}, {domain})
 
     def test_no_role_on_a_domain_opens_the_store_or_other_tokens(self):
-        self.roles["ResellerAdmin"] = self.make("role", name="ResellerAdmin")["id"]
+        self.add_role("ResellerAdmin")
         domain = self.make("domain")["id"]
         project = self.make("project", domain_id=domain)["id"]
         for role in ("admin", "ResellerAdmin", "service"):
@@ -200,6 +204,7 @@ class AccessTests(CloudAccessTestCase):
             project = self.make("project", domain_id=domain)["id"]
             # The user's own domain does not count.
             self.assertEqual(domain_of(project, self.user("member", "project", project)[1]), domain)
+        self.add_role("ResellerAdmin")
         reseller = self.user("ResellerAdmin", "project", self.make("project")["id"])[1]
         self.assertIsNone(domain_of(project, reseller))
 

@@ -52,6 +52,12 @@ struct BucketRecoveryTests {
         try await cluster.stop()
     }
 
+    /// Users' denials of the parent follow from them.
+    @Test func aForkKeepsItsAncestors() throws {
+        let copied = try CatalogEntry(record: entry(["s3-ancestors": "parent/first"]).record)
+        #expect(copied.head.ancestors == ["parent".bytes, "first".bytes])
+    }
+
     @Test(arguments: [false, true])
     func aBucketIsClosedAndItsSettingsRestUntilItIsOpened(isDrill: Bool) async throws {
         try await TestProxy.run { proxy in

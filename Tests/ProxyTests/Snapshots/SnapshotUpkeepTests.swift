@@ -440,8 +440,6 @@ import Testing
             #expect(BucketHistory(of: CatalogEntry(head).head) == nil)
             #expect(CatalogEntry(head).head.storedItem(CatalogCopy.mark.name) == nil)
         }
-        // Users' denials of the parent also bind a recovered fork.
-        #expect(CatalogEntry(try await store.head("f")).head.ancestors == ["c".bytes])
         try await store.cluster.stop()
     }
 }
