@@ -87,18 +87,13 @@ package final class LibvirtDriver: HypervisorDriver {
         let daemon = try LibvirtDaemon(directory: directory, virtType: .qemu)
         let guests = try DirectoryListing.names(in: daemon.guests).filter(UUIDText.isOne)
         let connection = guests.isEmpty ? nil : try daemon.connect { _, _ in }
-        var exports: [(files: GuestDirectory, disks: [GuestDisk])] = []
         for id in guests {
             if let domain = try connection?.domain(id) {
                 try cutPower(domain)
                 try domain.undefine()
             }
-            let files = GuestDirectory(path: "\(daemon.guests)/\(id)")
-            let disks = try files.load()?.disks ?? []
-            try files.askExportsToStop(disks)
-            exports.append((files, disks))
         }
-        for (files, disks) in exports { try files.stopExports(disks) }
+        try GuestDirectory.stopAllExports(in: guests.map { GuestDirectory(path: "\(daemon.guests)/\($0)") })
         try daemon.stop()
         return guests.count
     }

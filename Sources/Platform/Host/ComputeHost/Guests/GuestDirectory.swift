@@ -68,8 +68,14 @@ struct GuestDirectory {
         for disk in writable { try wait(for: "active\n", from: disk) }
     }
 
+    static func stopAllExports(in directories: [GuestDirectory]) throws {
+        let exports = try directories.map { (files: $0, disks: try $0.load()?.disks ?? []) }
+        for (files, disks) in exports { try files.askExportsToStop(disks) }
+        for (files, disks) in exports { try files.stopExports(disks) }
+    }
+
     /// Does not wait, so that exports wait side by side for a store that is unreachable.
-    func askExportsToStop(_ disks: [GuestDisk]) throws {
+    private func askExportsToStop(_ disks: [GuestDisk]) throws {
         for disk in disks {
             // The export of the firmware volume saves the TPM's last state when it ends.
             if disk.isFirmware { try SoftwareTPM(guest: self).stop() }
