@@ -171,6 +171,11 @@ struct ScheduleTests {
         }
         try cloud.addSchedule(["name": "servers", "resource": "server", "all_projects": true])
         #expect(try unscheduled() == [detached, primary])
+        let twins = ["a", "b"].map {
+            ScheduleSubject(resource: .volume, id: $0, projectID: "gone", name: "spare", createdAt: 0)
+        }
+        let labels = CoverageCheck(context: context).labels(of: twins)
+        #expect(labels == ["spare in project gone (a)", "spare in project gone (b)"])
 
         try cloud.send("volume", "PUT", "v3/os-quota-sets/project", ["quota_set": ["backups": 0]])
         let schedule = try cloud.addSchedule(["resource": "everything", "all_projects": true])

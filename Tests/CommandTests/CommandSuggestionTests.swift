@@ -27,6 +27,7 @@ import Testing
         ("user ls", "user list"), ("device delete d1", "device remove"), ("alert lst", "alert list"),
         ("user policy rm", "user policy delete"), ("node maint", "node maintenance"), ("help key add", "key create"),
         ("schedule edit nightly", "schedule set"), ("server snapshot rollback web", "server snapshot restore"),
+        ("server undelete web", "trash restore"),
     ])
     func aWrongWordGetsASuggestion(_ typed: String, _ meant: String) {
         #expect(correction(typed)?.hasSuffix("Did you mean `ringfort \(meant)`?") == true)

@@ -9,6 +9,9 @@ package enum CommandSuggestion {
         ["restore", "rollback", "rewind", "recover"], ["reboot", "restart"], ["stop", "shutdown"],
     ]
 
+    /// The commands whose deletions the trash can undo.
+    private static let trashedKinds: Set<String> = ["server", "volume", "image", "database", "trash"]
+
     /// What to say if the line has a wrong word where a subcommand belongs.
     package static func correction(of arguments: [String], root: any ParsableCommand.Type) -> String? {
         var (command, path) = (root, [String]())
@@ -38,6 +41,9 @@ package enum CommandSuggestion {
         let names = group.configuration.subcommands.filter { $0.configuration.shouldDisplay }.map { $0._commandName }
         let prefix = (["ringfort"] + path).joined(separator: " ")
         let problem = "`\(prefix)` has no command \(String(word.prefix(40)).debugDescription)."
+        if word.lowercased() == "undelete", path.count == 1, trashedKinds.contains(path[0]) {
+            return "\(problem) Did you mean `ringfort trash restore`?"
+        }
         guard let closest = closest(to: word.lowercased(), among: names) else {
             return path.isEmpty ? problem : "\(problem) It has: \(names.joined(separator: ", "))."
         }

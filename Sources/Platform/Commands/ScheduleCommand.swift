@@ -48,7 +48,7 @@ struct ScheduleCommand: ParsableCommand {
             request.name = name
             request.kind = kind == .backup ? .backup : .snapshot
             request.resource = resource
-            request.keep = options.retention(over: RetentionCounts())
+            request.keep = try options.requiredRetention(over: RetentionCounts())
             return request
         }
     }
@@ -78,7 +78,7 @@ struct ScheduleCommand: ParsableCommand {
                             "This schedule is for \(old.resource.plural). Create another for \(resource.plural).")
                     }
                     try confirm(replacing: old.keep)
-                    request.keep = options.retention(over: old.keep)
+                    request.keep = try options.requiredRetention(over: old.keep)
                     if let rename { request.name = rename }
                 }
             } orBucket: { schedules in

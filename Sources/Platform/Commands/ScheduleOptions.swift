@@ -80,6 +80,15 @@ struct ScheduleOptions: ParsableArguments {
         return pairs.contains { ($0 ?? 0) < ($1 ?? 0) }
     }
 
+    /// As `retention(over:)`, but refuses to keep nothing.
+    func requiredRetention(over old: RetentionCounts) throws -> RetentionCounts {
+        let counts = retention(over: old)
+        guard [counts.last, counts.daily, counts.weekly, counts.monthly].contains(where: { $0 ?? 0 != 0 }) else {
+            throw ValidationError("Give at least one of --keep-last, --keep-daily, --keep-weekly and --keep-monthly.")
+        }
+        return counts
+    }
+
     /// The counts that were given, and otherwise the old ones.
     func retention(over old: RetentionCounts) -> RetentionCounts {
         var counts = old

@@ -90,8 +90,10 @@ struct TrashCommand: ParsableCommand {
             help: ArgumentHelp("Keep items for this long, up to 365d. 0 makes deletions final.", valueName: "duration"),
             transform: { text in
                 // A bare 7, meant as days, would empty the trash.
-                guard Int(text) ?? 0 == 0 else { throw ValidationError("expected a duration with a unit, such as 7d") }
-                return try OptionValues.wholeSeconds(text)
+                guard Int(text) ?? 0 == 0, let seconds = try? OptionValues.wholeSeconds(text) else {
+                    throw ValidationError("expected 0, or a duration with a unit, such as 12h or 7d")
+                }
+                return seconds
             })
         var expireAfter: Int?
         @Option(

@@ -75,7 +75,7 @@ class TrashTests(CommandTestCase):
     def test_an_administrator_restores_a_server_into_its_project(self):
         server = self.api.boot(self.image, name="web", user_data="c2VjcmV0")
         disks = [disk["id"] for disk in self.admin.local_disks(server)]
-        self.api.remove(server)
+        self.assertIn("web is deleted. It is in the trash", self.succeed("server", "delete", "web"))
         self.assertEqual(self.api.used(), (0, 0, 0))
         self.assertNotIn("c2VjcmV0", json.dumps(self.trash("show", "web")))
         self.as_admin("trash", "restore", "web", "--project", self.api.name)
@@ -93,6 +93,8 @@ class TrashTests(CommandTestCase):
         self.assertEqual(stranger.status("GET", f"/volume/v3/trash?project_id={self.api.project}"), 403)
         self.assertEqual(self.admin.status("POST", f"{path}/withdraw", {"withdrawal": {"restore_id": "x"}}), 403)
         self.assertIn("only an administrator", self.refusal("set", "--expire-after", "30d"))
+        for time in "7", "7 days":
+            self.assertIn("a duration with a unit", self.refusal("set", "--expire-after", time))
 
     def test_deleting_for_good_and_purging(self):
         first, _ = self.deleted_volume("twice"), self.deleted_volume("twice")
@@ -118,6 +120,7 @@ class TrashTests(CommandTestCase):
                 terminal = Terminal(self, "volume", "delete", *words).expect("[y/N]", "\n")
                 self.assertIn(notice.encode(), terminal.screen)
                 self.assertEqual(terminal.finish(), 1)
+        self.assertEqual(self.succeed("volume", "delete", "data").strip(), "data is deleted.")
 
     def test_the_manual(self):
         self.variables |= self.store.variables()

@@ -27,6 +27,9 @@ class BucketCoverageTests(unittest.TestCase):
             run_workers(cloud, "health-refresh")
             findings = json.loads(run("doctor", "--json", "--data", cloud.data).stdout)["findings"]
             messages = [one["message"] for one in findings if one["check"] == "buckets-unscheduled"]
+            for one in findings:
+                if one["check"] == "buckets-unscheduled":
+                    self.assertIn("--bucket BUCKET --at 02:30 --keep-daily 7`", one["fix"])
             return [message.partition(": ")[2] for message in messages]
 
         def schedule(*words):

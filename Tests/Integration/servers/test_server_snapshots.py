@@ -201,7 +201,7 @@ class ProtectionTests(ComputeTestCase):
         self.addCleanup(self.admin.remove, server)
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
         add = ("schedule", "create", "nightly", "--snapshot", "--tag", "nightly", "--at", at)
-        self.fails("Give at least one", *add)
+        self.fails("Give at least one of --keep-last", *add)
         add += ("--keep-last", 1)
         for says, *more in (
             ("is not a time", "--at", "2pm"),

@@ -32,8 +32,9 @@ final class BucketCoverage: Sendable {
                     "buckets-unscheduled",
                     "No backup schedule covers buckets, and these have neither scheduled snapshots nor a replica: "
                         + "\(Finding.list(names)).",
-                    fix: "Against mistakes, run `ringfort schedule create NAME --snapshot --bucket BUCKET`. Against "
-                        + "the loss of the site, link a second one (`ringfort site link`), or add replication rules."))
+                    fix: "Against mistakes, run `ringfort schedule create NAME --snapshot --bucket BUCKET "
+                        + "--at 02:30 --keep-daily 7`. Against the loss of the site, link a second one "
+                        + "(`ringfort site link`), or add replication rules."))
         }
     }
 

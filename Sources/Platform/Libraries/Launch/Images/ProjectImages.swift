@@ -65,7 +65,9 @@ package struct ProjectImages {
         }
         guard failures.isEmpty else { throw LaunchError(failures.joined(separator: "; ")) }
         let views = images.map { image -> JSONValue in ["id": .string(image.id), "name": JSONValue(image.name)] }
-        return CommandResult(["images": .array(views)], lines: images.map { "\($0.title) is deleted." })
+        let lines = TrashClient(session, log: log)
+            .report(deleted: images.map { ($0.id, $0.title, $0.owner ?? session.project) })
+        return CommandResult(["images": .array(views)], lines: lines)
     }
 
     /// Outside the session's scope, a name stands for no image, although an administrator could delete it.

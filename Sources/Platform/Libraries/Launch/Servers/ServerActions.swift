@@ -66,7 +66,8 @@ package struct ServerActions {
         let views = servers.map { server -> JSONValue in
             ["id": server.id.stored, "name": server.name.stored, "status": "DELETED"]
         }
-        return CommandResult(["servers": .array(views)], lines: servers.map { "\($0.name) is deleted." })
+        let lines = TrashClient(session, log: log).report(deleted: servers.map { ($0.id.text, $0.name, $0.projectID) })
+        return CommandResult(["servers": .array(views)], lines: lines)
     }
 
     private func act(_ verb: String, unless goal: ServerState?, begin: (ServerView) throws -> String) throws

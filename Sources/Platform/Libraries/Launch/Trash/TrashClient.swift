@@ -67,8 +67,13 @@ package struct TrashClient {
             throw LaunchError("the restore of the \(item.title) has failed: \(problem)\(fate)")
         }
         let title = "\(item.kind.rawValue) \(restored.name ?? item.label) (\(restored.resourceID))"
-        return CommandResult(
-            result.document, lines: ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes)
+        var lines = ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes
+        // The notes are written before a new address is allocated, so they cannot name it.
+        if restored.kind == .server, !restored.notes.isEmpty {
+            let addresses = (try? session.server(id: ServerID(restored.resourceID)).allAddresses) ?? []
+            if !addresses.isEmpty { lines.append("It is now at \(addresses.joined(separator: ", ")).") }
+        }
+        return CommandResult(result.document, lines: lines)
     }
 
     private func problem(awaiting restored: TrashRestoreView) throws -> String? {
@@ -164,12 +169,22 @@ package struct TrashClient {
         return item
     }
 
-    private func all() throws -> [Item] {
+    /// The line for each resource that has just been deleted. Some skip the trash, and other clouds have none.
+    func report(deleted: [(id: String, title: String, project: String)]) -> [String] {
+        let items = Set(deleted.map(\.project)).flatMap { (try? all(in: session.scope(of: $0))) ?? [] }
+        let kept = Set(items.map(\.view).filter { $0.status != .evicted }.map(\.resourceID))
+        let hint = " It is in the trash, and `ringfort trash restore` brings it back."
+        return deleted.map { "\($0.title) is deleted." + (kept.contains($0.id) ? hint : "") }
+    }
+
+    private func all() throws -> [Item] { try all(in: session.scope) }
+
+    private func all(in scope: ProjectScope) throws -> [Item] {
         var items: [Item] = []
         while items.count <= Self.maxListed {
             var query = TrashQuery()
-            if session.scope == .all { query.allTenants = true }
-            if let id = session.scope.projectID { query.projectID = id }
+            if scope == .all { query.allTenants = true }
+            if let id = scope.projectID { query.projectID = id }
             query.page.limit = Self.pageSize
             query.page.marker = items.last?.view.id.text
             let page = try session.get([Item].self, .volume, "/trash", query)

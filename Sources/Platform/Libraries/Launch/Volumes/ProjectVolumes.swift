@@ -62,7 +62,9 @@ package struct ProjectVolumes {
         }
         guard failures.isEmpty else { throw LaunchError(failures.joined(separator: "; ")) }
         let views = volumes.map { volume -> JSONValue in ["id": volume.id.stored, "name": volume.name.stored] }
-        return CommandResult(["volumes": .array(views)], lines: volumes.map { "\($0.title) is deleted." })
+        let lines = TrashClient(session, log: log)
+            .report(deleted: volumes.map { ($0.id.text, $0.title, $0.projectID ?? session.project) })
+        return CommandResult(["volumes": .array(views)], lines: lines)
     }
 
     private func delete(_ volume: VolumeView) throws {

@@ -12,6 +12,13 @@ struct CoverageCheck {
         var overdue: [ScheduleSubject] = []
     }
 
+    /// A project, as the identity service shows it.
+    private struct NamedProject: Document {
+        static let envelope: Envelope = "project"
+
+        var name = ""
+    }
+
     let context: Context
 
     private static let day = Timetable.secondsPerDay * Moment.second
@@ -27,12 +34,13 @@ struct CoverageCheck {
             }
             let gaps = known.withLock { $0 }
             let schedule =
-                "a schedule (`ringfort schedule create NAME --backup --everything --all-projects`). Give what needs "
-                + "none the tag `\(Schedule.exemptionTag)`, or for a volume the property `\(Schedule.exemptionTag)=true`."
+                "a schedule (`ringfort schedule create NAME --backup --everything --all-projects --at 03:00 "
+                + "--keep-daily 7`). Give what needs none the tag `\(Schedule.exemptionTag)`, "
+                + "or for a volume the property `\(Schedule.exemptionTag)=true`."
             let findings = [
-                Self.note(
+                note(
                     "backup-unscheduled", "no backup schedule", gaps.unscheduled, fix: "Add or resume " + schedule),
-                Self.note(
+                note(
                     "backup-overdue", "no recent off-site backup", gaps.overdue,
                     fix: "Add a target (`ringfort volume backup-target add`), and add or resume " + schedule),
             ]
@@ -41,9 +49,9 @@ struct CoverageCheck {
     }
 
     /// A note for the same reason as `schedule-failed`.
-    private static func note(_ code: String, _ lack: String, _ all: [ScheduleSubject], fix: String) -> Finding? {
+    private func note(_ code: String, _ lack: String, _ all: [ScheduleSubject], fix: String) -> Finding? {
         guard !all.isEmpty else { return nil }
-        let names = all.map { "\($0.name) in project \($0.projectID)".withoutControlCharacters }
+        let names = labels(of: all)
         let subjects = zip(all, names).map { subject, name in
             Finding.Subject(
                 "\(subject.resource.rawValue) \(subject.id)", project: subject.projectID,
@@ -54,6 +62,22 @@ struct CoverageCheck {
             return own.isEmpty ? nil : "These \(resource.plural) have \(lack): \(Finding.list(own))."
         }
         return Finding.note(code, sentences.joined(separator: " "), fix: fix).about(subjects: subjects)
+    }
+
+    /// Such as `web in project shop`. Namesakes also get their ids.
+    func labels(of all: [ScheduleSubject]) -> [String] {
+        let projects = Dictionary(uniqueKeysWithValues: Set(all.map(\.projectID)).map { ($0, name(ofProject: $0)) })
+        let labels = all.map { "\($0.name) in project \(projects[$0.projectID] ?? $0.projectID)" }
+        let counts = Dictionary(labels.map { ($0, 1) }, uniquingKeysWith: +)
+        return zip(all, labels).map { subject, label in
+            (counts[label] == 1 ? label : "\(label) (\(subject.id))").withoutControlCharacters
+        }
+    }
+
+    /// The id if the identity service does not give the name.
+    private func name(ofProject id: String) -> String {
+        let answer = try? context.service("identity").send("GET", ["v3", "projects", id], as: .nova, requestID: "")
+        return (try? answer?.view(NamedProject.self).name) ?? id
     }
 
     func gaps() throws -> Gaps {
