@@ -53,6 +53,12 @@ class ConditionTests(unittest.TestCase):
         with self.guest.crashed():
             eventually(lambda: self.guest.condition() == "crashed", "the crash is shown")
 
+    def test_a_stopped_qemu_is_shown_until_it_continues(self):
+        boot = self.shell.boot_id()
+        with self.guest.unresponsive():
+            self.assert_shown("unresponsive")
+        self.assertEqual(self.shell.boot_id(), boot)
+
     def test_a_hung_libvirt_makes_the_state_unknown(self):
         with self.guest.hypervisor_unavailable():
             self.assert_shown("hypervisor_unavailable")

@@ -91,6 +91,16 @@ class FaultyGuest:
         self.wait_until_well()
 
     @contextlib.contextmanager
+    def unresponsive(self):
+        qemu = self.qemu
+        os.kill(qemu, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(qemu, signal.SIGCONT)
+        self.wait_until_well()
+
+    @contextlib.contextmanager
     def hypervisor_unavailable(self):
         libvirt = self.process("libvirtd.pid")
         os.kill(libvirt, signal.SIGSTOP)

@@ -36,7 +36,7 @@ package struct ServerView: Document {
             case .outOfSpace: .paused
             case .panicked, .crashed: .crashed
             case .queued: .shutDown
-            case .hypervisorUnavailable, .hostUnreachable: .unknown
+            case .unresponsive, .hypervisorUnavailable, .hostUnreachable: .unknown
             }
     }
 }

@@ -10,6 +10,8 @@ extension LibvirtDriver {
         state.withLock { $0.conditions.note(condition, of: guest, at: $0.age) }
     }
 
+    func isStalled(_ guest: String) -> Bool { state.withLock { $0.stalls.contains(guest) } }
+
     /// The caller has acquired the guest.
     func examine(_ record: inout GuestRecord, _ domain: Domain?) throws {
         let id = record.id
@@ -41,9 +43,13 @@ extension LibvirtDriver.State {
     mutating func currentConditions() -> [String: GuestCondition] {
         var all = conditions.current(at: age)
         let outages = [askedAt, failingSince].compactMap { $0?.duration(to: .now) }
-        guard outages.contains(where: { $0 >= Self.libvirtTimeout }) else { return all }
+        let isLibvirtDown = outages.contains { $0 >= Self.libvirtTimeout }
         for record in records.values where record.phase == .running && all[record.id] == nil {
-            all[record.id] = .hypervisorUnavailable
+            if isLibvirtDown {
+                all[record.id] = .hypervisorUnavailable
+            } else if stalls.contains(record.id) {
+                all[record.id] = .unresponsive
+            }
         }
         return all
     }

@@ -114,6 +114,9 @@ extension LibvirtDriver {
                 }
                 wasFailing = true
             }
+            var stalls = state.withLock { $0.stalls }
+            stalls.sample(records, runDirectory: daemon.runDirectory) { try connection().domain($0) }
+            state.withLock { [stalls] in $0.stalls = stalls }
             if ContinuousClock.now >= sharesDueAt {
                 apply(&shares)
                 sharesDueAt = .now + GuestShares.checkInterval
@@ -132,7 +135,9 @@ extension LibvirtDriver {
         var failure: (any Error)?
         for guest in changed where record(guest) != nil {
             var isSettled = false
-            if acquire(guest) {
+            // A call to a stalled guest would hold up the others. One that has lost a disk has to be restarted.
+            let mustWait = isStalled(guest) && record(guest).map(deadExports)?.isEmpty == true
+            if !mustWait, acquire(guest) {
                 do { isSettled = try settle(guest) } catch { failure = error }
                 release(guest)
                 receiver?(.changed(guest: guest))

@@ -31,6 +31,7 @@ package final class LibvirtDriver: HypervisorDriver {
         /// The guests that have rebooted since the monitor last looked at them.
         var reset: Set<String> = []
         var conditions = ConditionLog()
+        var stalls = GuestStalls()
         /// When each guest that waits for space was last resumed.
         var resumedAt: [String: ContinuousClock.Instant] = [:]
         /// Why each of these guests lacks a part of its `HostShare`.
@@ -48,6 +49,20 @@ package final class LibvirtDriver: HypervisorDriver {
         var guestsWithSilentExports: Set<String> = []
         var monitor: ServiceThread?
         var isClosed = false
+
+        mutating func note(_ event: Connection.Event?, of guest: String) {
+            changed.insert(guest)
+            if event == .shutdownByHost { endedByHost.insert(guest) }
+            if event == .shutdownByGuest { endedByHost.remove(guest) }
+            if event == .reset, records[guest] != nil { reset.insert(guest) }
+        }
+
+        mutating func remove(_ guest: String) {
+            records[guest] = nil
+            endedByHost.remove(guest)
+            reset.remove(guest)
+            conditions.forget(guest)
+        }
     }
 
     static let consoleLogBytes = 1 << 20
@@ -198,12 +213,7 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             try disconnect(&record)
             try Files.remove(directory(guest).path)
-            state.withLock { state in
-                state.records[guest] = nil
-                state.endedByHost.remove(guest)
-                state.reset.remove(guest)
-                state.conditions.forget(guest)
-            }
+            state.withLock { $0.remove(guest) }
         }
     }
 
@@ -223,6 +233,7 @@ package final class LibvirtDriver: HypervisorDriver {
         let isRestored = try domain?.hasManagedSave() == true
         let defaults = isRestored ? record.defaults : xml.deviceDefaults
         try domain.map(Self.cutPower)
+        state.withLock { $0.stalls.forget(guest.id) }
         try disconnect(&record)
         try update(&record) { record in
             (record.disks, record.interfaces, record.defaults) = (guest.disks, guest.interfaces, defaults)
@@ -250,12 +261,7 @@ package final class LibvirtDriver: HypervisorDriver {
             try requireOpen()
             if let link, link.isAlive, !daemon.needsStart { return link }
             let connection = try daemon.connect { [weak self] id, event in
-                self?.state.withLock { state in
-                    state.changed.insert(id)
-                    if event == .shutdownByHost { state.endedByHost.insert(id) }
-                    if event == .shutdownByGuest { state.endedByHost.remove(id) }
-                    if event == .reset, state.records[id] != nil { state.reset.insert(id) }
-                }
+                self?.state.withLock { $0.note(event, of: id) }
                 self?.wakeup.change()
             }
             let isFirst = link == nil
@@ -309,6 +315,7 @@ package final class LibvirtDriver: HypervisorDriver {
     func active(_ record: GuestRecord, _ domain: Domain?) throws -> Domain {
         let power = try powerState(record, domain)
         guard let domain, power == .running || power == .paused else { throw HypervisorError.wrongState(power) }
+        if isStalled(record.id) { throw HypervisorError.failed(GuestCondition.unresponsive.message) }
         return domain
     }
 

@@ -125,6 +125,16 @@ package final class Domain {
         return String(cString: response)
     }
 
+    /// How long QEMU has left the current command unanswered; zero if there is none. It does not wait for QEMU.
+    package func monitorWait() throws -> Duration {
+        typealias Call = @convention(c) (OpaquePointer, UnsafeMutablePointer<Int>, UInt32) -> Int32
+        let call: Call = try Library.function("virDomainGetControlInfo")
+        var info = [Int](repeating: 0, count: 2)
+        try connection.check(call(pointer, &info, 0))
+        let occupied = 2
+        return info[0] & 0xFFFF_FFFF == occupied ? .milliseconds(info[1]) : .zero
+    }
+
     /// A socket that is connected to the VNC server. The caller closes it.
     package func openGraphics() throws -> Int32 {
         let call: @convention(c) (OpaquePointer, UInt32, UInt32) -> Int32 =

@@ -34,6 +34,16 @@ struct QEMUProcess {
         return (0..<maxProcessors).filter { mask[$0 / 64] >> UInt64($0 % 64) & 1 == 1 }
     }
 
+    /// What its main thread, which answers libvirt, is doing.
+    var activity: StallWatch.Activity {
+        // The state follows the program's name, which is in parentheses.
+        switch Files.text("/proc/\(id)/stat").split(separator: ")").last?.dropFirst().first {
+        case "T", "t": .stopped
+        case "R": .runnable
+        default: .waiting
+        }
+    }
+
     var hasHugePages: Bool {
         let line = Files.text("/proc/\(id)/status").split(separator: "\n").first { $0.hasPrefix("HugetlbPages:") }
         return line?.contains { $0.isNumber && $0 != "0" } == true

@@ -99,6 +99,11 @@ final class ServerConditions: Sendable {
                 "server-queued", "wait for their turn after a reboot of their host",
                 "They start by themselves. `openstack server reboot --hard SERVER` starts one now."
             )
+        case .unresponsive:
+            (
+                "server-unresponsive", "have a QEMU process that is stopped or hangs",
+                "Fix the store's findings first, if any. Then run `openstack server reboot --hard SERVER`."
+            )
         case .hypervisorUnavailable:
             (
                 "server-hypervisor-unavailable", "may not be running, because libvirt does not respond",

@@ -10,7 +10,7 @@ extension Page {
     ]
     private static let badStates: Set = [
         "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded", "alarm", "blocked",
-        "damaged", "out_of_space", "panicked", "crashed", "hypervisor_unavailable", "host_unreachable",
+        "damaged", "out_of_space", "panicked", "crashed", "unresponsive", "hypervisor_unavailable", "host_unreachable",
     ]
     private static let busyStates: Set = [
         "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
