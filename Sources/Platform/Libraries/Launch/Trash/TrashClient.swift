@@ -172,7 +172,9 @@ package struct TrashClient {
     /// The line for each resource that has just been deleted. Some skip the trash, and other clouds have none.
     func report(deleted: [(id: String, title: String, project: String)]) -> [String] {
         let items = Set(deleted.map(\.project)).flatMap { (try? all(in: session.scope(of: $0))) ?? [] }
-        let kept = Set(items.map(\.view).filter { $0.status != .evicted }.map(\.resourceID))
+        // A trash that keeps things for no time lists them until its next sweep.
+        let views = items.map(\.view).filter { $0.status != .evicted && $0.expiresAt > $0.deletedAt }
+        let kept = Set(views.map(\.resourceID))
         let hint = " It is in the trash, and `ringfort trash restore` brings it back."
         return deleted.map { "\($0.title) is deleted." + (kept.contains($0.id) ? hint : "") }
     }
