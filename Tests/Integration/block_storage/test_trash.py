@@ -12,6 +12,7 @@ from harness.dashboard_client import Cloud
 from harness.mode import full_only
 from harness.ringfort import ringfort, ringfort_json
 from harness.volume_api import MIB, VolumeAPI
+from harness.waiting import eventually
 
 DATA = random.Random(1).randbytes(MIB)
 
@@ -121,6 +122,7 @@ class TrashTests(CommandTestCase):
                 self.assertIn(notice.encode(), terminal.screen)
                 self.assertEqual(terminal.finish(), 1)
         self.assertEqual(self.succeed("volume", "delete", "data").strip(), "data is deleted.")
+        eventually(lambda: not self.api("GET", "/volume/v3/trash")["items"], "the trash is swept")
 
     def test_the_manual(self):
         self.variables |= self.store.variables()
