@@ -383,7 +383,7 @@ BUGS += [
         "if !(PLANTED && kind == .deletion) { try await loop.records.keep(shown, at: target) }",
     ),
     (
-        "buckets, snapshots: a failed write spreads after the cut",
+        "buckets, failed writes: one spreads into a snapshot after the cut",
         "ObjectServer/Replicator/ObjectFetcher+FailedWrites.swift",
         "guard !log.fences.isEmpty,",
         "guard !PLANTED, !log.fences.isEmpty,",
@@ -484,6 +484,7 @@ OPTIONS = {
     "buckets, listings:": ("--buckets", "--features", "lostListings", "shards", "versioning"),
     "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
     "buckets, uploads:": ("--buckets", "--features", "idleUploads"),
+    "buckets, failed writes:": ("--buckets", "--features", "snapshots", "linkFaults"),
     "buckets, snapshots:": ("--buckets", "--features", "snapshots", "conditions", "crashes", "disconnects"),
     "buckets, forks:": ("--buckets", "--features", "forks", "multipart"),
     "buckets, settings:": ("--buckets", "--features", "settings"),
