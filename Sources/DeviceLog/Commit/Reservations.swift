@@ -19,7 +19,7 @@ struct Reservations {
 
     /// Those that are over: whoever asks for one again, or only now, over a connection that was replaced, has nobody who would let go of it.
     private var released: Set<AwaitedWrite> = []
-    /// Those of before, until the new ones are as many or span `releaseSpan`.
+    /// The previous generation of `released`, dropped when the current one is full or spans `releaseSpan`.
     private var olderReleased: Set<AwaitedWrite> = []
     /// The timestamp of the first of `released`.
     private var releasedSince: UInt64 = 0
