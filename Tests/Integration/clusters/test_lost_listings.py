@@ -215,7 +215,17 @@ class LostListingTests(JoinTestCase):
         s3.put_object_tagging(Bucket=fork, Key=KEYS[0], Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
         s3.delete_object(Bucket=fork, Key=KEYS[1], VersionId=self.listing(s3, fork)[1][1])
         s3.put_object(Bucket=fork, Key=KEYS[2], Body="new")
-        run_workers(node, "upload-sweeper", "snapshots")
+
+        def kept_after_pass(path, *workers):
+            """A pass leaves out the ranges that are being split, and these listings split after a few rows."""
+            run_workers(node, *workers, "snapshots")
+            return [one["name"] for one in self.report("verify", path)["objects"] if "\0\0k" in one["name"]]
+
+        part = f"AUTH_admin/{parent}/\0\0k\0\0p"
+        eventually(
+            lambda: any(name.startswith(part) for name in kept_after_pass(f"admin/{fork}/{KEYS[0]}", "upload-sweeper")),
+            "the part of the fork's object is only among the parent's kept records",
+        )
 
         def contents(bucket):
             versions = [row for row in self.listing(s3, bucket) if row[3]]
@@ -225,9 +235,6 @@ class LostListingTests(JoinTestCase):
 
         before = {bucket: contents(bucket) for bucket in (parent, f"{parent}--at-one", fork)}
         self.assertEqual([len(rows) for rows in before.values()], [8, 12, 12])
-        # The part of this object is only among the parent's kept records.
-        verified = [one["name"] for one in self.report("verify", f"admin/{fork}/{KEYS[0]}")["objects"]]
-        self.assertTrue([name for name in verified if name.startswith(f"AUTH_admin/{parent}/\0\0k\0\0p")], verified)
         self.lose_disks(survivor)
         self.command("rebalance", "resume")
         self.settle()
@@ -240,11 +247,8 @@ class LostListingTests(JoinTestCase):
         self.command("verify", "admin")
 
         self.send(s3, "DELETE", f"{parent}?snapshots&name=one")
-        run_workers(node, "bucket-fill", "snapshots")
+        eventually(lambda: not kept_after_pass("admin", "bucket-fill"), "the kept records are removed")
         self.assertEqual(contents(fork), before[fork])
-        self.assertEqual(
-            [one["name"] for one in self.report("verify", "admin")["objects"] if "\0\0k" in one["name"]], []
-        )
 
     def test_doctor_names_copies_whose_shared_body_is_lost(self):
         s3 = self.s3(self.nodes[0])
