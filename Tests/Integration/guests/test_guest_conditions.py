@@ -9,6 +9,7 @@ from harness import isolation
 from harness.dashboard_client import Visitor
 from harness.guest_faults import FaultyGuest
 from harness.guests import BOOT_SECONDS
+from harness.ringfort import ringfort
 from harness.waiting import eventually
 
 
@@ -57,6 +58,9 @@ class ConditionTests(unittest.TestCase):
         boot = self.shell.boot_id()
         with self.guest.unresponsive():
             self.assert_shown("unresponsive")
+            done = ringfort("server", "snapshot", "create", self.guest.id, "--data", self.guest.cloud.data, check=False)
+            self.assertIn("The guest's process does not respond", done.stderr)
+            self.assertNotIn("hypervisor", done.stderr)
         self.assertEqual(self.shell.boot_id(), boot)
 
     def test_a_hung_libvirt_makes_the_state_unknown(self):

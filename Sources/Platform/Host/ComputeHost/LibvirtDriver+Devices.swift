@@ -83,6 +83,7 @@ extension LibvirtDriver {
         guard record(guest) != nil else { return try body() }
         try change(guest, isRepeatable: false) { record, domain in
             guard let domain, try powerState(record, domain) == .running else { return try body() }
+            if isStalled(guest) { throw HypervisorError.stalled }
             try update(&record) { $0.isQuiesced = true }
             let outcome = Result {
                 let isFrozen = (try? agent(of: domain).setFileSystems(frozen: true)) != nil

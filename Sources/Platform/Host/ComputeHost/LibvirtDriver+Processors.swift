@@ -16,8 +16,8 @@ extension LibvirtDriver {
             guard guest.peerProcessors.count > 1, let own = try ownProcessor() else { return nil }
             let others = Self.compatible(guest.peerProcessors, with: own)
             guard !others.isEmpty else { return nil }
-            return Self.contents(
-                of: try connection().commonProcessor(of: [own] + others, emulator: DomainXML.emulator, virtType: "kvm"))
+            return try connection().commonProcessor(of: [own] + others, emulator: DomainXML.emulator, virtType: "kvm")
+                .processorContents
         } catch {
             logger.warning(
                 "The hosts' processors have no common model; the guest may be unable to migrate",
@@ -33,11 +33,14 @@ extension LibvirtDriver {
         }
         return processors.filter { $0 != own && vendor($0) == vendor(own) }
     }
+}
 
-    static func contents(of element: String) -> String? {
-        guard let start = element.firstIndex(of: ">"), let end = element.firstRange(of: "</cpu>"),
-            start < end.lowerBound
-        else { return nil }
-        return String(element[element.index(after: start)..<end.lowerBound])
+extension String {
+    /// What is between the tags of a `<cpu>` element.
+    fileprivate var processorContents: String? {
+        guard let start = firstIndex(of: ">"), let end = firstRange(of: "</cpu>"), start < end.lowerBound else {
+            return nil
+        }
+        return String(self[index(after: start)..<end.lowerBound])
     }
 }

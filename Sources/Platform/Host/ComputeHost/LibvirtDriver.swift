@@ -104,7 +104,7 @@ package final class LibvirtDriver: HypervisorDriver {
         let connection = guests.isEmpty ? nil : try daemon.connect { _, _ in }
         for id in guests {
             if let domain = try connection?.domain(id) {
-                try cutPower(domain)
+                try domain.cutPower()
                 try domain.undefine()
             }
         }
@@ -172,7 +172,7 @@ package final class LibvirtDriver: HypervisorDriver {
                     try? domain.pressPowerButton()
                     _ = try wait(min(.seconds(5), deadline - .now)) { try !domain.state().isActive }
                 }
-                try Self.cutPower(domain)
+                try domain.cutPower()
                 if try domain.hasManagedSave() { try domain.removeManagedSave() }
             }
             state.withLock { $0.conditions.forget(guest) }
@@ -207,7 +207,7 @@ package final class LibvirtDriver: HypervisorDriver {
         try changeIfPresent(guest) { record, domain in
             if record.phase == .running { try update(&record) { $0.phase = .off } }
             if let domain {
-                try Self.cutPower(domain)
+                try domain.cutPower()
                 // An incoming domain has no definition yet, and goes with its process.
                 try connection().domain(guest)?.undefine()
             }
@@ -215,11 +215,6 @@ package final class LibvirtDriver: HypervisorDriver {
             try Files.remove(directory(guest).path)
             state.withLock { $0.remove(guest) }
         }
-    }
-
-    static func cutPower(_ domain: Domain) throws {
-        guard try domain.state().isActive else { return }
-        do { try domain.perform(.destroy) } catch { if try domain.state().isActive { throw error } }
     }
 
     /// Ends what is left of an earlier run of the guest, and records the devices of the next.
@@ -232,7 +227,7 @@ package final class LibvirtDriver: HypervisorDriver {
         // Saved memory is restored into a process like the one that it came from.
         let isRestored = try domain?.hasManagedSave() == true
         let defaults = isRestored ? record.defaults : xml.deviceDefaults
-        try domain.map(Self.cutPower)
+        try domain?.cutPower()
         state.withLock { $0.stalls.forget(guest.id) }
         try disconnect(&record)
         try update(&record) { record in
@@ -283,11 +278,17 @@ package final class LibvirtDriver: HypervisorDriver {
             released.wait(after: seen, nanoseconds: nil)
         }
         defer { release(guest) }
-        return try translatingErrors(retries: isRepeatable ? Self.maxRetries : 0) {
-            guard var record = record(guest) ?? (creating ? GuestRecord(id: guest) : nil) else {
-                throw HypervisorError.noSuchGuest
+        do {
+            return try translatingErrors(retries: isRepeatable ? Self.maxRetries : 0) {
+                guard var record = record(guest) ?? (creating ? GuestRecord(id: guest) : nil) else {
+                    throw HypervisorError.noSuchGuest
+                }
+                return try body(&record, try connection().domain(guest))
             }
-            return try body(&record, try connection().domain(guest))
+        } catch HypervisorError.failed(let reason) where isStalled(guest) {
+            logger.warning(
+                "A call on an unresponsive guest has failed", metadata: ["server": "\(guest)", "reason": "\(reason)"])
+            throw HypervisorError.stalled
         }
     }
 
@@ -315,7 +316,7 @@ package final class LibvirtDriver: HypervisorDriver {
     func active(_ record: GuestRecord, _ domain: Domain?) throws -> Domain {
         let power = try powerState(record, domain)
         guard let domain, power == .running || power == .paused else { throw HypervisorError.wrongState(power) }
-        if isStalled(record.id) { throw HypervisorError.failed(GuestCondition.unresponsive.message) }
+        if isStalled(record.id) { throw HypervisorError.stalled }
         return domain
     }
 

@@ -1,3 +1,4 @@
+import Hypervisor
 import Libvirt
 
 /// The guests whose QEMU does not respond. Those that are migrating are left out.
@@ -34,4 +35,9 @@ struct GuestStalls {
         let wait = try domain.monitorWait()
         return try wait > .zero && domain.state() != .starting ? wait : .zero
     }
+}
+
+extension HypervisorError {
+    /// A stall is the guest's failure, and not the hypervisor's.
+    static var stalled: HypervisorError { .refused(GuestCondition.unresponsive.message) }
 }

@@ -44,7 +44,7 @@ package struct HostShutdown: Sendable {
             running = try activeGuests(daemon, connection)
         }
         seen.formUnion(running.map(\.record.id))
-        for guest in running { try LibvirtDriver.cutPower(guest.domain) }
+        for guest in running { try guest.domain.cutPower() }
         for id in seen { try forget(id, daemon, connection) }
         return (seen.count, running.map(\.record.id))
     }
