@@ -6426,6 +6426,8 @@ components:
         user_id: {type: string}
         details: {}
         volume_ids: {type: array, items: {type: string}}
+        attached_ids: {type: array, items: {type: string}}
+        addresses: {type: array, items: {type: string}}
       required: [id, kind, resource_id, name, project_id, user_id, details]
       additionalProperties: false
     NewVolume.request:
@@ -6667,6 +6669,7 @@ components:
         name: {type: [string, "null"]}
         project_id: {type: string}
         user_id: {type: string}
+        user_name: {type: [string, "null"]}
         status: {type: string, enum: [restorable, restoring, evicted]}
         reason: {type: [string, "null"]}
         bytes: {type: integer}
@@ -6675,13 +6678,15 @@ components:
         deleted_at: {type: string, format: iso-8601}
         expires_at: {type: string, format: iso-8601}
         volumes: {type: array, items: {$ref: "#/components/schemas/TrashItemView.Volume"}}
+        detached_volumes: {type: array, items: {$ref: "#/components/schemas/TrashItemView.Volume"}}
+        addresses: {type: array, items: {type: string}}
         details: {}
-      required: [id, kind, resource_id, name, project_id, user_id, status, reason, bytes, snapshot_bytes, snapshots, deleted_at, expires_at, volumes, details]
+      required: [id, kind, resource_id, name, project_id, user_id, user_name, status, reason, bytes, snapshot_bytes, snapshots, deleted_at, expires_at, volumes, detached_volumes, addresses, details]
       additionalProperties: false
     TrashItemView.Volume:
       type: object
-      properties: {volume_id: {type: string}, size: {type: integer}}
-      required: [volume_id, size]
+      properties: {volume_id: {type: string}, size: {type: integer}, name: {type: [string, "null"]}}
+      required: [volume_id, size, name]
       additionalProperties: false
     TrashLimitsRequest.request:
       type: object

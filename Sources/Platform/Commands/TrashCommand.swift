@@ -98,7 +98,13 @@ struct TrashCommand: ParsableCommand {
         var expireAfter: Int?
         @Option(
             help: ArgumentHelp("What one project's trash holds, such as 5TiB, or `none`.", valueName: "size"),
-            transform: { try $0 == "none" ? Quotas.unlimited : SizeOptions.whole($0, unit: 1 << 30, "GiB") })
+            transform: { text in
+                // A bare 5, meant as TiB, would empty the trash.
+                guard text == "0" || text.last?.isLetter == true else {
+                    throw ValidationError("expected none, or a size with a unit, such as 500GiB or 5TiB")
+                }
+                return try text == "none" ? Quotas.unlimited : SizeOptions.whole(text, unit: 1 << 30, "GiB")
+            })
         var size: Int?
         @Option(help: ArgumentHelp("Only for this project, and not as the default.", valueName: "name"))
         var project: String?

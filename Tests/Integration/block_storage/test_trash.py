@@ -55,8 +55,13 @@ class TrashTests(CommandTestCase):
         self.api("DELETE", f"/image/v2/images/{image}")
         listed = [(item["kind"], item["resource_id"], item["snapshots"]) for item in self.trash("list")["items"]]
         self.assertEqual(listed, [("image", image, 0), ("volume", volume, 1)])
-        self.assertIn("keeps items for 3 days", self.succeed("trash", "list"))
-        self.assertEqual(self.trash("show", "reports")["volumes"], [{"volume_id": volume, "size": 1}])
+        printed = self.succeed("trash", "list")
+        self.assertIn("keeps items for 3 days", printed)
+        self.assertRegex(printed, r"\nimage .* 1 MiB +0 .*\nvolume +reports +1 GiB +1 \(1 GiB\) ")
+        self.assertIn("These count as 2 GiB 1 MiB: 1 GiB 1 MiB, and 1 GiB of snapshots.", printed)
+        self.assertEqual(
+            self.trash("show", "reports")["volumes"], [{"volume_id": volume, "size": 1, "name": "reports"}]
+        )
 
         self.assertEqual(self.trash("restore", "reports")["resource_id"], volume)
         self.assertTrue(self.volumes.read(volume, MIB) == DATA)
@@ -79,6 +84,7 @@ class TrashTests(CommandTestCase):
         self.assertIn("web is deleted. It is in the trash", self.succeed("server", "delete", "web"))
         self.assertEqual(self.api.used(), (0, 0, 0))
         self.assertNotIn("c2VjcmV0", json.dumps(self.trash("show", "web")))
+        self.assertRegex(self.succeed("trash", "show", "web"), rf"Deleted +\S+ by {self.api.name}\n")
         self.as_admin("trash", "restore", "web", "--project", self.api.name)
         self.assertEqual(self.api.server(server)["status"], "ACTIVE")
         self.assertEqual([disk["id"] for disk in self.admin.local_disks(server)], disks)
@@ -96,6 +102,8 @@ class TrashTests(CommandTestCase):
         self.assertIn("only an administrator", self.refusal("set", "--expire-after", "30d"))
         for time in "7", "7 days":
             self.assertIn("a duration with a unit", self.refusal("set", "--expire-after", time))
+        self.assertIn("a size with a unit", self.refusal("set", "--size", "5"))
+        self.assertIn("give --expire-after 0", self.refusal("set", "--size", "0"))
 
     def test_deleting_for_good_and_purging(self):
         first, _ = self.deleted_volume("twice"), self.deleted_volume("twice")
@@ -127,7 +135,7 @@ class TrashTests(CommandTestCase):
     def test_the_manual(self):
         self.variables |= self.store.variables()
         volume = self.admin.new_volume(name="reports")
-        self.addCleanup(self.as_admin, "trash", "set", "--expire-after", "3d", "--size", "2000")
+        self.addCleanup(self.as_admin, "trash", "set", "--expire-after", "3d", "--size", "2000GiB")
         self.assertIn("keeps items for 7 days, up to 5120 GiB", self.follow("trash.md"))
         self.assertEqual(self.admin.volume(volume)["status"], "available")
 

@@ -170,6 +170,12 @@ class SameMachineTests(RestoreTestCase):
         user, before = self.user, self.state()
         self.maxDiff = None
         user.remove(self.server)
+        shown = self.command("trash", "show", self.server, "--project", user.name).stdout
+        page = self.visitor(user.name, "secret").get("trash", id=user("GET", "/volume/v3/trash")["items"][0]["id"])
+        for address in (self.floating["floating_ip_address"], "10.1.0.20"):
+            self.assertIn(f"{address}, if it is still free", shown)
+            self.assertIn(address, page.main.text)
+        self.assertRegex(shown, rf"(?s) by {user.name}\n.*\nVolume [^\n]*{self.volume}")
         self.assertEqual(self.from_trash()["notes"], [])
         self.assertEqual(self.state(), before)
         self.assertEqual(self.admin.server(self.server)["OS-EXT-SRV-ATTR:user_data"], "IyEvYmluL3No")
@@ -220,6 +226,7 @@ class SameMachineTests(RestoreTestCase):
     def test_what_has_been_given_away_is_named_and_not_taken(self):
         user, address = self.user, self.floating["floating_ip_address"]
         mac = user.ports(f"id={self.port}")[0]["mac_address"]
+        self.document("server", "backup", "create", self.server)
         user.remove(self.server)
         other = user.neutron("port", network_id=self.network, mac_address=mac, fixed_ips=[{"ip_address": "10.1.0.20"}])
         floating = f"/networking/v2.0/floatingips/{self.floating['id']}"
@@ -246,6 +253,13 @@ class SameMachineTests(RestoreTestCase):
             [(one["address"], one["weight"]) for one in members if one["id"] != self.member],
             [(port["fixed_ips"][0]["ip_address"], 7)],
         )
+
+        user.remove(self.server)
+        said = self.command("server", "backup", "restore", self.name, "--new-server", self.name).stdout
+        (port,) = user.ports(f"device_id={self.server}")
+        self.assertIn("The address 10.1.0.20 is no longer free", said)
+        place = f"{port['fixed_ips'][0]['ip_address']} (MAC {port['mac_address']})"
+        self.assertIn(place, said.partition("It is now at")[2])
 
     def test_a_member_gets_a_shared_networks_address_their_own_port_and_a_forwarding_back(self):
         user = self.user

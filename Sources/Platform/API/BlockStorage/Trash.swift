@@ -9,11 +9,13 @@ package struct TrashItemView: Document {
         case evicted
     }
 
-    /// A volume in the item.
+    /// A volume that a restore gives back.
     package struct Volume: Document {
         @Field package var volumeID: VolumeID
         /// In GiB.
         package var size = 0
+        /// `nil` for a disk that users do not see as a volume.
+        package var name: String?
 
         package init() {}
     }
@@ -27,6 +29,8 @@ package struct TrashItemView: Document {
     @Field package var projectID: String
     /// Who has deleted it.
     @Field package var userID: String
+    /// `nil` in a list, and if that user has been deleted.
+    package var userName: String?
     @Field package var status: Status
     /// Why it has been evicted.
     package var reason: String?
@@ -36,8 +40,12 @@ package struct TrashItemView: Document {
     package var snapshots = 0
     @Field(.time(.secondsWithZone)) package var deletedAt: Moment
     @Field(.time(.secondsWithZone)) package var expiresAt: Moment
-    /// Empty in a list.
+    /// Those in the item. It is empty in a list, as are the next two.
     package var volumes: [Volume] = []
+    /// A server's volumes that were only detached, and are available for a restore to attach.
+    package var detachedVolumes: [Volume] = []
+    /// What a server or a database had. A restore gives back those that are still free.
+    package var addresses: [String] = []
     /// What the service that has deleted it needs for a restore. Only services get it.
     package var details = JSONValue.null
 
@@ -117,6 +125,9 @@ package struct NewTrashItem: Document {
     @Field package var userID: String
     @Field package var details: JSONValue
     package var volumeIDs: [VolumeID] = []
+    /// Only to be shown: all volumes that a server had attached, and the addresses.
+    package var attachedIDs: [VolumeID] = []
+    package var addresses: [String] = []
 
     package init() {}
 }
@@ -163,6 +174,11 @@ extension VolumeClient {
 
     /// The newest 1,000 of the caller's project.
     package func trashItems() throws -> [TrashItemView] { try send("GET", ["trash"]).view() }
+
+    /// Whether a volume of the caller's project can be restored by itself.
+    package func isInTrash(_ volume: VolumeID) throws -> Bool {
+        try trashItems().contains { $0.resourceID == volume.text && $0.status == .restorable }
+    }
 
     /// Throws why the volumes cannot come back now. Returns the id that each will have, with its old one as the source.
     package func checkRestore(of id: TrashItemID) throws -> [DiskPair] {

@@ -6,6 +6,7 @@ import ClusterMap
 import Daemon
 import Diagnostics
 import Identities
+import Identity
 import JSON
 import Logging
 import Membership
@@ -62,6 +63,7 @@ package final class BlockStorageAssembly: ServiceAssembly {
             world: context.world)
         configuration.clusterID = try context.directory.open().clusterID
         configuration.otherBins = [try context.require(ImagesAssembly.self).trashBin]
+        configuration.userName = { [identity = context.identity] in try identity.name(ofUser: $0) }
         configuration.databases = { context.service("database") }
         configuration.workAtTarget = targets.work
         configuration.keys = { context.keys }

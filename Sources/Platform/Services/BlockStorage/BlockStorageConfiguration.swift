@@ -37,6 +37,8 @@ package struct BlockStorageConfiguration: Sendable {
     package var hasRelease1Nodes: @Sendable () -> Bool = { false }
     /// The other services' parts of the trash.
     package var otherBins: [TrashBin] = []
+    /// Returns `nil` for a user who has been deleted.
+    package var userName: @Sendable (_ id: String) throws -> String? = { _ in nil }
     /// `nil` until the database service has started.
     package var databases: @Sendable () -> LocalService? = { nil }
     /// `nil` until the key manager has started.

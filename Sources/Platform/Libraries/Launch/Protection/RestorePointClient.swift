@@ -143,13 +143,16 @@ package struct RestorePointClient {
         }
         let address = ServerAddressing(of: server, session, log: log).follow(point.serverID)
         let place = address.map { " with the floating IP \($0)" } ?? ""
+        let present = (try? session.server(id: server.id)) ?? server
         let document: JSONValue = [
             "id": server.id.stored, "name": server.name.stored, "address": address.stored,
+            "addresses": present.allAddresses.stored,
             "project_id": server.projectID.stored, "restore": created.restore.stored,
         ]
         let verb = server.id == point.serverID ? "Restored" : "Created"
         let first = "\(verb) server \(name) (\(server.id))\(try session.mention(server.projectID))\(place)."
-        return CommandResult(document, lines: [first, created.restore?.message ?? ""].filter { !$0.isEmpty })
+        guard let notes = created.restore?.message, !notes.isEmpty else { return CommandResult(document, first) }
+        return CommandResult(document, lines: [first, notes, present.whereabouts].compactMap(\.self))
     }
 
     package func createVolume(

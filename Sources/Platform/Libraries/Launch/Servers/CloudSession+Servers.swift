@@ -13,6 +13,13 @@ extension ServerView {
     /// Floating IPs first.
     var allAddresses: [String] { addresses(.floating) + addresses(.fixed) }
 
+    /// Follows the notes of a restore. They are written before addresses are allocated, so they cannot name new ones.
+    var whereabouts: String? {
+        let fixed = basics.addresses.entries.sorted { $0.name < $1.name }.flatMap(\.value).filter { $0.kind == .fixed }
+        let all = addresses(.floating) + fixed.map { "\($0.address) (MAC \($0.macAddress))" }
+        return all.isEmpty ? nil : "It is now at \(all.joined(separator: ", "))."
+    }
+
     func addresses(_ kind: ServerAddress.Kind) -> [String] {
         basics.addresses.entries.sorted { $0.name < $1.name }.flatMap(\.value).filter { $0.kind == kind }.map(\.address)
     }

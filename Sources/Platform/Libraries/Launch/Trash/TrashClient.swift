@@ -23,7 +23,7 @@ package struct TrashClient {
         let rows = items.map(\.view).map { item -> [String] in
             let until = item.status == .restorable ? item.expiresAt.text(.secondsWithZone) : item.status.rawValue
             return [
-                item.kind.rawValue, item.label, Self.size(item.bytes), "\(item.snapshots)",
+                item.kind.rawValue, item.label, item.sizeText, item.snapshotsText,
                 item.deletedAt.text(.secondsWithZone), until, item.id.text,
             ]
         }
@@ -32,11 +32,14 @@ package struct TrashClient {
             ownedBy: items.map(\.view.projectID), in: session.scope)
         let limits = try session.trashLimits(of: session.scope)
         let evictions = items.map(\.view).compactMap { item in item.reason.map { "The \(item.title): \($0)" } }
-        let bytes = items.map(\.view).filter { $0.status != .evicted }.reduce(0) { $0 + $1.bytes + $1.snapshotBytes }
-        let total = "With their snapshots, these count as \(Self.size(bytes))."
+        let kept = items.map(\.view).filter { $0.status != .evicted }
+        let (own, snapshots) = (TrashSize(kept.map(\.bytes)), TrashSize(kept.map(\.snapshotBytes)))
+        let parts = snapshots.mebibytes > 0 ? ": \(own), and \(snapshots) of snapshots" : ""
+        let total = "These count as \(TrashSize(kept.flatMap { [$0.bytes, $0.snapshotBytes] }))\(parts)."
         return CommandResult(
             ["items": .array(items.map(\.document)), "limits": limits.document], table: table,
-            notes: evictions + (bytes > 0 ? [total] : []) + [describe(limits.view, isDefault: session.scope == .all)])
+            notes: evictions + (kept.isEmpty ? [] : [total]) + [describe(limits.view, isDefault: session.scope == .all)]
+        )
     }
 
     package func show(_ name: String) throws -> CommandResult {
@@ -45,11 +48,13 @@ package struct TrashClient {
         var rows = [
             ["Kind", view.kind.rawValue], ["Name", view.label], ["Status", view.reason ?? view.status.rawValue],
             ["Project", try session.projectName(view.projectID)], ["Former id", view.resourceID],
-            ["Deleted", "\(view.deletedAt.text(.secondsWithZone)) by user \(view.userID)"],
+            ["Deleted", "\(view.deletedAt.text(.secondsWithZone)) by \(view.userName ?? "the user \(view.userID)")"],
         ]
         if view.status != .evicted { rows.append(["Kept until", view.expiresAt.text(.secondsWithZone)]) }
-        rows += [["Size", Self.size(view.bytes)], ["Snapshots", "\(view.snapshots)"]]
-        rows += view.volumes.map { ["Disk", "\($0.volumeID) (\($0.size) GiB)"] }
+        rows += [["Size", view.sizeText], ["Snapshots", view.snapshotsText]]
+        rows += view.addresses.map { ["Address", "\($0), if it is still free"] }
+        rows += view.volumes.map { ["Disk", $0.title] }
+        rows += view.detachedVolumes.map { ["Volume", "\($0.title), which a restore attaches again"] }
         return CommandResult(item.document, table: rows + [["ID", view.id.text]], notes: [])
     }
 
@@ -68,12 +73,19 @@ package struct TrashClient {
         }
         let title = "\(item.kind.rawValue) \(restored.name ?? item.label) (\(restored.resourceID))"
         var lines = ["Restored the \(title)\(try session.mention(item.projectID))."] + restored.notes
-        // The notes are written before a new address is allocated, so they cannot name it.
-        if restored.kind == .server, !restored.notes.isEmpty {
-            let addresses = (try? session.server(id: ServerID(restored.resourceID)).allAddresses) ?? []
-            if !addresses.isEmpty { lines.append("It is now at \(addresses.joined(separator: ", ")).") }
-        }
+        if !restored.notes.isEmpty, let place = try? whereabouts(of: restored) { lines.append(place) }
         return CommandResult(result.document, lines: lines)
+    }
+
+    private func whereabouts(of restored: TrashRestoreView) throws -> String? {
+        switch restored.kind {
+        case .volume, .image: return nil
+        case .server: return try session.server(id: ServerID(restored.resourceID)).whereabouts
+        case .database:
+            let all =
+                try session.get(DatabaseInstanceView.self, .database, "/instances/\(restored.resourceID)").ip ?? []
+            return all.isEmpty ? nil : "It is now at \(all.joined(separator: ", "))."
+        }
     }
 
     private func problem(awaiting restored: TrashRestoreView) throws -> String? {
@@ -195,10 +207,17 @@ package struct TrashClient {
         }
         throw LaunchError("the trash has more than \(Self.maxListed) items; name a project")
     }
+}
 
-    /// Rounded up.
-    private static func size(_ bytes: Int) -> String {
-        bytes < 1 << 30 ? "\((bytes + 1 << 20 - 1) >> 20) MiB" : "\((bytes + 1 << 30 - 1) >> 30) GiB"
+/// A sum of sizes. Each is rounded up to MiB first, so that a total is the sum of the sizes that are shown.
+private struct TrashSize: CustomStringConvertible {
+    let mebibytes: Int
+
+    init(_ bytes: [Int]) { mebibytes = bytes.reduce(0) { $0 + (($1 + (1 << 20) - 1) >> 20) } }
+
+    var description: String {
+        let (gibibytes, rest) = mebibytes.quotientAndRemainder(dividingBy: 1024)
+        return gibibytes == 0 ? "\(rest) MiB" : "\(gibibytes) GiB" + (rest == 0 ? "" : " \(rest) MiB")
     }
 }
 
@@ -222,4 +241,18 @@ extension CloudSession {
 extension TrashItemView {
     fileprivate var label: String { name ?? resourceID }
     fileprivate var title: String { "\(kind.rawValue) \(label)" }
+    /// An evicted item holds nothing.
+    fileprivate var sizeText: String { status == .evicted ? "-" : TrashSize([bytes]).description }
+
+    fileprivate var snapshotsText: String {
+        guard status != .evicted else { return "-" }
+        return snapshots > 0 ? "\(snapshots) (\(TrashSize([snapshotBytes])))" : "0"
+    }
+}
+
+extension TrashItemView.Volume {
+    fileprivate var title: String {
+        guard let name, !name.isEmpty else { return "\(volumeID) (\(size) GiB)" }
+        return "\(name) (\(volumeID), \(size) GiB)"
+    }
 }

@@ -41,17 +41,26 @@ struct TrashHandlers: Sendable {
     private func show(_ call: Call) throws -> TrashItemView {
         let item = try find(call).item
         var view = TrashItemView(item, try context.read { try TrashLimits(of: item.projectID, in: $0) })
+        view.userName = try context.configuration.userName(item.userID)
         guard item.kind != .image else { return view }
         let contents = try TrashedDisks(of: item)
-        view.volumes = contents.volumes.map { volume in
-            TrashItemView.Volume {
-                $0.volumeID = volume.id
-                $0.size = volume.size
-            }
-        }
+        view.volumes = contents.volumes.map(Self.view)
+        view.addresses = contents.surroundings?.addresses ?? []
+        let others =
+            contents.surroundings?.attachedIDs.filter { id in !contents.volumes.contains { $0.id == id } } ?? []
+        view.detachedVolumes = try context.read { rows in try others.compactMap { try Volume.find($0, in: rows) } }
+            .filter { $0.projectID == item.projectID && $0.status == .available }.map(Self.view)
         // They hold a server's user data.
         if call.isByService, call.address == nil { view.details = contents.details ?? .null }
         return view
+    }
+
+    private static func view(of volume: Volume) -> TrashItemView.Volume {
+        TrashItemView.Volume {
+            $0.volumeID = volume.id
+            $0.size = volume.size
+            $0.name = volume.isHidden ? nil : volume.name
+        }
     }
 
     private func delete(_ call: Call) throws -> NoContent {

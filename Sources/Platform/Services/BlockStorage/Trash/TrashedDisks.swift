@@ -5,8 +5,16 @@ import ServiceAPI
 
 /// The contents of an item in this service's bin: the rows of a volume, a server or a database.
 struct TrashedDisks: StoredValue {
+    /// What a server or a database had outside the item.
+    struct Surroundings: StoredValue {
+        let addresses: [String]
+        /// It includes the volumes that are in the item.
+        let attachedIDs: [VolumeID]
+    }
+
     /// What the compute or the database service needs for a restore.
     var details: JSONValue?
+    var surroundings: Surroundings?
     var volumes: [Volume] = []
     var snapshots: [Snapshot] = []
     /// Of a server.
@@ -15,7 +23,10 @@ struct TrashedDisks: StoredValue {
     /// Set while a restore has the rows in their tables.
     var withdrawal: TrashWithdrawal?
 
-    init(details: JSONValue? = nil) { self.details = details }
+    init(details: JSONValue? = nil, surroundings: Surroundings? = nil) {
+        self.details = details
+        self.surroundings = surroundings
+    }
 
     /// Empty after an eviction.
     init(of item: TrashItem) throws { self = try item.contents?.read() ?? TrashedDisks() }
@@ -143,7 +154,7 @@ struct TrashedDisks: StoredValue {
             try own.delete(in: change.rows)
             try own.insert(in: change.rows)
         }
-        self = TrashedDisks(details: details)
+        self = TrashedDisks(details: details, surroundings: surroundings)
         return notes
     }
 }

@@ -87,7 +87,9 @@ struct VolumeTrash: Sendable {
             // Its item has been made, and is gone again.
             let isEmptied = try request.volumeIDs.allSatisfy { try Volume.find($0, in: change.rows) == nil }
             guard !isEmptied || request.volumeIDs.isEmpty else { return }
-            var contents = TrashedDisks(details: request.details)
+            var contents = TrashedDisks(
+                details: request.details,
+                surroundings: .init(addresses: request.addresses, attachedIDs: request.attachedIDs))
             if request.kind == .server { try contents.take(ofServer: ServerID(request.resourceID), change) }
             for id in request.volumeIDs {
                 guard let volume = try Volume.find(id, in: change), try goes(volume, with: request, change.rows) else {

@@ -1,3 +1,4 @@
+import Addressing
 import JSON
 import PlatformKit
 import ServiceAPI
@@ -61,8 +62,12 @@ struct DeleteServer: ServerOperation {
         item.name = server.name
         item.projectID = server.projectID
         item.userID = header.userID
-        item.details = try common.context.describeForTrash(server, header.requestID).stored
+        let description = try common.context.describeForTrash(server, header.requestID)
+        item.details = description.stored
         item.volumeIDs = server.protectedDisks.map(\.volumeID).filter(deleted.contains)
+        item.attachedIDs = description.trashed?.disks.map(\.volumeID) ?? []
+        let ports = description.ports?.compactMap(\.saved) ?? []
+        item.addresses = (ports.flatMap(\.floatingIPs).map(\.address) + ports.flatMap(\.addresses)).map(\.description)
         try common.volumes().putInTrash(item)
     }
 }

@@ -133,13 +133,26 @@ struct RollbackHandlers: Sendable {
             } else if disk.role == .firmware {
                 missing.append(disk)
             } else if ![.cdrom, .swap].contains(disk.role) {
+                let advice = try advice(forMissing: disk, of: server, call)
                 throw Fault.conflict(
-                    "The server no longer has the disk that was \(disk.device) (volume \(disk.volumeID)). "
-                        + "Attach it again, or name the disks to roll back.")
+                    "The server no longer has the disk that was \(disk.device) (volume \(disk.volumeID)). \(advice)")
             }
         }
         guard !pairs.isEmpty else { throw Fault.conflict("None of these disks is attached for writing.") }
         return (pairs, missing)
+    }
+
+    private func advice(forMissing disk: ServerDescription.Disk, of server: Server, _ call: Call) throws -> String {
+        let client = try context.volumes(as: .member(call.userID, of: server.projectID), call.id)
+        if !disk.isLocal {
+            if let volume = try client.find(VolumeView.self, disk.volumeID), volume.status != .deleting {
+                return "Attach it again, or name the disks to roll back."
+            }
+            if try client.isInTrash(disk.volumeID) {
+                return "Restore it from the trash and attach it, or name the disks to roll back."
+            }
+        }
+        return "It is gone, so name the other disks to roll back. This one can be restored as a new volume."
     }
 
     private func temporarySnapshot(_ request: RollbackRequest, of server: Server, _ pairs: [DiskPair]) throws

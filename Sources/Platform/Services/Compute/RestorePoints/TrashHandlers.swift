@@ -70,12 +70,14 @@ struct TrashHandlers: Sendable {
                 let volume = try client.find(VolumeView.self, disk.volumeID)
                 guard let volume, volume.projectID == item.projectID, volume.status == .available else {
                     let state = volume.map { $0.projectID == item.projectID ? $0.status.rawValue : "transferred" }
-                    let isTrashed = try client.trashItems().contains {
-                        $0.resourceID == disk.volumeID.text && $0.status == .restorable
-                    }
+                    let isTrashed = try client.isInTrash(disk.volumeID)
                     let fate = state ?? (isTrashed ? "in the trash" : "deleted")
                     let problem = "The volume \(disk.volumeID), which was \(disk.device), is \(fate)"
-                    guard disk.role != .root else { throw Fault.conflict("\(problem). Make it available first.") }
+                    guard disk.role != .root else {
+                        let isGone = volume == nil && !isTrashed
+                        let advice = isGone ? "Restore the server from a backup." : "Make it available first."
+                        throw Fault.conflict("\(problem). \(advice)")
+                    }
                     result.notes.append("\(problem), so it is not attached.")
                     continue
                 }

@@ -90,6 +90,7 @@ extension Instance {
             $0.userID = user
             $0.details = stored.with([JSONMember("datastore", datastore.stored)])
             $0.volumeIDs = [volumeID]
+            $0.addresses = [formerAddress.publicAddress, formerAddress.address].compactMap(\.self)
         }
     }
 }
