@@ -11,6 +11,7 @@ import sqlite3
 import unittest
 
 from harness import isolation
+from harness.barriers import run_workers
 from harness.cloud import Cloud
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.guests import GuestAPI, boot_sector, kill_recorded
@@ -216,7 +217,10 @@ class ServiceTests(HealthTestCase):
     def test_a_broker_that_is_down_is_named_without_its_password(self):
         setting = ("--data", self.cloud.data, "cloud.broker")
         ringfort("settings", "set", *setting, f"amqp://user:the-password@127.0.0.1:{free_port()}/")
-        self.assertIn("127.0.0.1", self.appears(self.cloud, "broker-unavailable"))
+        self.assertRegex(self.appears(self.cloud, "broker-unavailable"), r"127\.0\.0\.1:\d+: Connection refused\.$")
+        # With an event waiting, neither worker fails, which would be a further problem.
+        ComputeAPI(self.cloud, self.cloud.cloud_port).new_user()
+        run_workers(self.cloud, "broker-backlog", "notification-intake")
         self.assertNotIn("the-password", (self.cloud.data / "health.json").read_text() + self.cloud.tail())
         self.assertEqual(metrics(self.cloud)['ringfort_cloud_findings{check="broker-unavailable"}'], 1)
         self.assertEqual(call(self.cloud.cloud_port, "GET", "/healthcheck").status, 200)

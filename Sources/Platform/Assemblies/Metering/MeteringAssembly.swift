@@ -60,7 +60,7 @@ package final class MeteringAssembly: ServiceAssembly {
             queues: { [proxy = context.proxy] in proxy.cloudBrokerQueues })
         let own = [
             Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
-            Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
+            context.events.brokerChore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
         ]
         let requests = try parts.start("requests", pool: WorkerPool(named: "metering", threads: 3))
         tasks = try parts.startTasks { try (metering.chores + own).start(logger: context.logger) }

@@ -1,8 +1,11 @@
 package import AMQP
+import Daemon
+import Glibc
 package import JSON
 import Logging
 package import Messaging
 package import PlatformKit
+import Synchronization
 
 /// Brings the services' notifications to metering, and to the message broker if one is set.
 package final class EventPost: Sendable {
@@ -11,6 +14,10 @@ package final class EventPost: Sendable {
     private let world: World
     private let broker: @Sendable () -> BrokerAddress?
     private let bus: BrokerBus
+    /// Whether `healthCheck` reports the broker at present.
+    private let isBrokerReported = Atomic(false)
+
+    private static let probeSeconds = 5
 
     /// `broker` and `queues` read the cluster's settings, which may change.
     init(
@@ -29,9 +36,21 @@ package final class EventPost: Sendable {
     }
 
     var chore: Chore {
-        Chore("broker-backlog", everySeconds: 1) { [relay] goesOn in
+        brokerChore("broker-backlog", everySeconds: 1) { [relay] goesOn in
             try relay.catchUp(.bus, goesOn: goesOn)
             try relay.catchUp(.busAccess, goesOn: goesOn)
+        }
+    }
+
+    /// Work that needs the broker. It waits without failing while `healthCheck` reports that, so one cause is one finding.
+    package func brokerChore(
+        _ name: String, everySeconds seconds: UInt64, _ run: @escaping @Sendable (_ goesOn: () -> Bool) throws -> Void
+    ) -> Chore {
+        Chore(name, everySeconds: seconds) { [self] goesOn in
+            do { try run(goesOn) } catch {
+                let isBrokers = error is BrokerConnection.Failure || error is EventRelay.BrokerUnreachable
+                guard isBrokers, isBrokerReported.load(ordering: .relaxed) else { throw error }
+            }
         }
     }
 
@@ -44,11 +63,14 @@ package final class EventPost: Sendable {
     var healthCheck: HealthCheck {
         let failure = Finding.problem(
             "broker-unavailable", "The message broker of cloud.broker cannot be used",
-            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Events wait meanwhile. "
+            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Meanwhile, the events for "
+                + "it wait, and so does the metering of other systems' notifications. "
                 + "If cloud.broker-commands is set, unset it, or servers can neither move nor be changed.")
-        return HealthCheck("broker", failure: failure) { [bus, relay] outcome in
-            guard let problem = bus.examine() else { return }
-            outcome.findings = [failure.because(problem)]
+        return HealthCheck("broker", failure: failure) { [self] outcome in
+            let problem = bus.examine()
+            isBrokerReported.store(problem != nil, ordering: .relaxed)
+            guard let problem else { return }
+            outcome.findings = [failure.because(connectionFailure() ?? problem)]
             let backlog = try relay.backlog(of: .bus)
             guard backlog > EventRelay.capacity / 2 else { return }
             outcome.findings.append(
@@ -56,6 +78,18 @@ package final class EventPost: Sendable {
                     "broker-backlog-full",
                     "\(backlog) events wait for the broker. Beyond \(EventRelay.capacity), the oldest are lost.",
                     fix: "Repair the broker, or unset cloud.broker to drop them all."))
+        }
+    }
+
+    /// Why the broker's port takes no connection, for which librabbitmq says only "a socket error occurred". Blocks.
+    private func connectionFailure() -> String? {
+        guard let address = broker() else { return nil }
+        do {
+            Glibc.close(
+                try NameCache.shared.connect(to: address.host, port: address.port, timeoutSeconds: Self.probeSeconds))
+            return nil
+        } catch {
+            return "\(address.host):\(address.port): \(error)"
         }
     }
 

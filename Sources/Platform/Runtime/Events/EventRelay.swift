@@ -29,7 +29,8 @@ package final class EventRelay: Sendable {
         }
     }
 
-    private struct BrokerUnreachable: Error, CustomStringConvertible {
+    /// The bus has not taken an event.
+    struct BrokerUnreachable: Error, CustomStringConvertible {
         let description = "the message broker is not accepting events"
     }
 
