@@ -38,6 +38,8 @@ struct ScheduleCommand: ParsableCommand {
                 request = try cloudRequest()
             } else if kind == .backup {
                 throw ValidationError("A bucket's schedule takes only --snapshot, and only of that bucket.")
+            } else {
+                try options.requiredRetention(over: RetentionCounts())
             }
             try place.run({ try $0.add(request) }, orBucket: { try $0.add(name, options.bucketSettings(confirmation)) })
         }
@@ -83,7 +85,10 @@ struct ScheduleCommand: ParsableCommand {
                 }
             } orBucket: { schedules in
                 let settings = try options.bucketSettings(confirmation).merging(["rename": rename]) { $1 }
-                if let old = try schedules.counts(of: name) { try confirm(replacing: old) }
+                if let old = try schedules.counts(of: name) {
+                    try options.requiredRetention(over: old)
+                    try confirm(replacing: old)
+                }
                 return try schedules.edit(name, settings)
             }
         }

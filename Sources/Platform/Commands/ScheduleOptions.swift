@@ -32,6 +32,20 @@ struct ScheduleOptions: ParsableArguments {
         "Give --everything, or servers (--all-servers, --server, --tag), or volumes (--all-volumes, --volume, --volume-property), "
             + "or databases (--all-databases, --database), or a --bucket.")
 
+    /// The options that take a count, by their names, which are also those of a bucket's parameters.
+    private var counts: [String: Int?] {
+        [
+            "keep-last": keepLast, "keep-daily": keepDaily, "keep-weekly": keepWeekly, "keep-monthly": keepMonthly,
+            "lock-days": lockDays,
+        ]
+    }
+
+    func validate() throws {
+        let allowed = 0...RetentionCounts.maxCount
+        guard let name = counts.filter({ !allowed.contains($0.value ?? 0) }).keys.min() else { return }
+        throw ValidationError("--\(name) must be from 0 to \(allowed.upperBound).")
+    }
+
     /// Assigns what was given, but for the retention. Returns the kind of subjects, if any were given.
     func apply(to request: inout CreateScheduleRequest) throws -> ScheduledResource? {
         guard lockDays == nil else { throw ValidationError("--lock-days needs --bucket.") }
@@ -65,10 +79,6 @@ struct ScheduleOptions: ParsableArguments {
             try confirmation.ask("Let nobody delete each snapshot of this schedule for \(lockDays) day(s)?")
         }
         let lists = ["times": at, "days": on].mapValues { $0.isEmpty ? nil : $0.joined(separator: ",") }
-        let counts = [
-            "keep-last": keepLast, "keep-daily": keepDaily, "keep-weekly": keepWeekly, "keep-monthly": keepMonthly,
-            "lock-days": lockDays,
-        ]
         return counts.mapValues { $0.map(String.init) }.merging(lists) { $1 }.merging(["time-zone": timeZone]) { $1 }
     }
 
@@ -81,6 +91,7 @@ struct ScheduleOptions: ParsableArguments {
     }
 
     /// As `retention(over:)`, but refuses to keep nothing.
+    @discardableResult
     func requiredRetention(over old: RetentionCounts) throws -> RetentionCounts {
         let counts = retention(over: old)
         guard [counts.last, counts.daily, counts.weekly, counts.monthly].contains(where: { $0 ?? 0 != 0 }) else {

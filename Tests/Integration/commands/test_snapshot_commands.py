@@ -141,11 +141,14 @@ class SnapshotCommandTests(CommandTestCase):
 
     def test_a_schedule_prunes_only_its_own_snapshots(self):
         create = ("schedule", "create", "yearly", "--snapshot", "--bucket", self.name, "--at", "02:30")
-        self.refused("at least one of", *create)
+        self.refused("at least one of --keep-last", *create, status=64)
+        self.refused("--keep-daily must be from 0 to 1000", *create, "--keep-daily", "1001", status=64)
         self.refused("Europe/Dublin", *create, "--keep-last", "1", "--time-zone", "IST")
         self.refused("the limit is 150", *create, "--keep-daily", "150")
         self.json(*create, "--keep-last", "2", "--on", "sat-sun", "--time-zone", "Europe/Dublin")
         self.refused("already has a schedule", *create, "--keep-last", "1")
+        change = ("schedule", "set", "yearly", "--bucket", self.name)
+        self.refused("at least one of --keep-last", *change, "--keep-last", "0", status=64)
         self.assertEqual(self.schedule("pause", "yearly")["next_run"], None)
         self.snapshot("create", "mine")
         taken = [self.schedule("run", "yearly")["name"] for _ in range(3)]

@@ -16,10 +16,12 @@ package enum ScheduledResource: String, FieldChoice {
 
 /// How many of the newest snapshots or backups a schedule keeps, and of how many days, weeks and months it keeps one.
 package struct RetentionCounts: Document {
-    @Field([.omitsNil, .range(0...1000)]) package var last: Int?
-    @Field([.omitsNil, .range(0...1000)]) package var daily: Int?
-    @Field([.omitsNil, .range(0...1000)]) package var weekly: Int?
-    @Field([.omitsNil, .range(0...1000)]) package var monthly: Int?
+    package static let maxCount = 1000
+
+    @Field([.omitsNil, .range(0...RetentionCounts.maxCount)]) package var last: Int?
+    @Field([.omitsNil, .range(0...RetentionCounts.maxCount)]) package var daily: Int?
+    @Field([.omitsNil, .range(0...RetentionCounts.maxCount)]) package var weekly: Int?
+    @Field([.omitsNil, .range(0...RetentionCounts.maxCount)]) package var monthly: Int?
 
     package init() {}
 
