@@ -12,6 +12,13 @@ package enum CommandSuggestion {
     /// The commands whose deletions the trash can undo.
     private static let trashedKinds: Set<String> = ["server", "volume", "image", "database", "trash"]
 
+    /// The groups that leave some of `openStackVerbs` to OpenStack's client, with their names there.
+    private static let openStackGroups = [
+        ["database"]: "database instance", ["image"]: "image", ["volume"]: "volume",
+        ["volume", "backup"]: "volume backup",
+    ]
+    private static let openStackVerbs: Set<String> = ["create", "delete", "list", "show"]
+
     /// What to say if the line has a wrong word where a subcommand belongs.
     package static func correction(of arguments: [String], root: any ParsableCommand.Type) -> String? {
         var (command, path) = (root, [String]())
@@ -43,6 +50,9 @@ package enum CommandSuggestion {
         let problem = "`\(prefix)` has no command \(String(word.prefix(40)).debugDescription)."
         if word.lowercased() == "undelete", path.count == 1, trashedKinds.contains(path[0]) {
             return "\(problem) Did you mean `ringfort trash restore`?"
+        }
+        if openStackVerbs.contains(word), let name = openStackGroups[path] {
+            return "\(problem) Use `openstack \(name) \(word)`."
         }
         guard let closest = closest(to: word.lowercased(), among: names) else {
             return path.isEmpty ? problem : "\(problem) It has: \(names.joined(separator: ", "))."
