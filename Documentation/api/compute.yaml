@@ -9646,6 +9646,7 @@ components:
         verified_at: {type: [string, "null"], format: iso-8601}
         locked_until: {type: [string, "null"], format: iso-8601}
         protected: {type: [boolean, "null"]}
+        is_operators: {type: [boolean, "null"]}
       required: [id, name, description, project_id, server_id, server_name, status, fail_reason, flavor_name, size, disks, security_groups, created_at]
       additionalProperties: false
     ServerPointView.Disk:

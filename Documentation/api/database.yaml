@@ -1667,6 +1667,7 @@ components:
         created: {type: string, format: iso-8601}
         updated: {type: string, format: iso-8601}
         fault: {type: [string, "null"]}
+        is_operators: {type: [boolean, "null"]}
       required: [id, name, description, project_id, instance_id, parent_id, datastore, status, storage_driver, size, volume_size, locationRef, created, updated]
       additionalProperties: false
     DatabaseCertificateView: {type: object, properties: {pem: {type: string}}, required: [pem], additionalProperties: false}

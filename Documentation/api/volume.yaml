@@ -6558,6 +6558,7 @@ components:
         verified_at: {type: [integer, "null"]}
         locked_until: {type: [integer, "null"]}
         is_protected: {type: boolean}
+        is_operators: {type: [boolean, "null"]}
         restore_id: {type: [string, "null"]}
         server: {}
         parts: {type: array, items: {$ref: "#/components/schemas/RestorePointView.Part"}}

@@ -169,6 +169,8 @@ struct ScheduleTests {
         func unscheduled() throws -> Set<String> {
             Set(try CoverageCheck(context: context).gaps().unscheduled.map(\.id))
         }
+        let first = try CoverageCheck(context: context).gaps()
+        #expect(Set(first.neverScheduled.map(\.id)) == [server, detached, primary] && first.unscheduled.isEmpty)
         try cloud.addSchedule(["name": "servers", "resource": "server", "all_projects": true])
         #expect(try unscheduled() == [detached, primary])
         let twins = ["a", "b"].map {

@@ -39,5 +39,6 @@ struct HealthServiceTests {
 
     @Test func aWorkerThatHangsRaisesAnAlert() {
         #expect(Finding.note("worker-stalled", "It hangs.", fix: "Restart it.").raisesAlert)
+        #expect(!Finding.note("no-backup-schedule", "A new server has none.", fix: "Add one.").raisesAlert)
     }
 }

@@ -11,6 +11,8 @@ import uuid
 
 from harness.command_user import CommandTestCase, Terminal
 from harness.image_mirror import qcow2
+from harness.volume_api import VolumeAPI
+from harness.waiting import eventually
 
 from commands import test_launch
 
@@ -146,6 +148,34 @@ class MemberTests(ServerTestCase):
         self.assertNotIn("\nold ", self.succeed("image", "list"))
         packed = admin.public_image(b"\x28\xb5\x2f\xfd" + bytes(600))
         self.assertIn(b"vma extract", self.user.send("POST", "servers", self.user.request(packed)).body)
+
+    def test_the_operators_schedule_and_backups_are_marked(self):
+        web, volume = self.user.boot(image, name="web"), self.user.new_volume()
+        self.server("backup", "create", "web", "mine")
+        theirs = admin("POST", f"servers/{web}/os-backups", {"backup": {"name": "theirs"}})["backup"]["id"]
+        self.addCleanup(admin, "DELETE", f"os-server-backups/{theirs}")
+        eventually(lambda: self.user("GET", f"os-server-backups/{theirs}")["backup"]["status"] == "available", "done")
+        listed = self.succeed("server", "backup", "list")
+        self.assertRegex(listed, r"(?m)^web +theirs .* by the operator$")
+        self.assertRegex(listed, r"(?m)^web +mine .* -$")
+        copy = VolumeAPI(cloud, cloud.cloud_port).make("backup", volume_id=volume)
+        shown = self.user("GET", f"/volume/v3/backups/{copy}")["backup"]
+        self.assertEqual(shown["metadata"], {"ringfort:is_operators": "true"})
+
+        at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
+        fields = {"name": "nightly", "kind": "backup", "resource": "everything", "times": [at], "keep": {"last": 1}}
+        schedule = admin("POST", "os-schedules", {"schedule": fields | {"all_projects": True}})["schedule"]["id"]
+        self.addCleanup(admin, "DELETE", f"os-schedules/{schedule}")
+        self.succeed("schedule", "create", "nightly", "--snapshot", "--all-servers", "--at", at, "--keep-last", "1")
+        self.succeed("schedule", "delete", "nightly")
+        listed = self.succeed("schedule", "list")
+        self.assertRegex(listed, r"(?s)nightly +backup of everything +all projects .*is the operator's schedule")
+        for verb in "pause", "run", "delete":
+            self.assertIn("This schedule is the operator's", self.refuse("schedule", verb, "nightly"))
+
+    def test_what_only_openstack_does_is_pointed_to(self):
+        self.assertIn("Use `openstack database instance list`.", self.refuse("database", "list"))
+        self.assertIn("Use `openstack volume backup list`.", self.refuse("volume", "backup", "list"))
 
     def test_power(self):
         first, _ = (self.user.boot(image, name=name) for name in "ab")

@@ -45,7 +45,7 @@ class OperatorTests(MemberTestCase):
         return self.member("GET", f"{NETWORK}/security-groups")["security_groups"]
 
     def test_an_administrator_sees_the_servers_and_the_bills_of_all_projects(self):
-        saved, _ = self.boot(name="saved"), self.boot(name="unsaved")
+        saved, unsaved = self.boot(name="saved"), self.boot(name="unsaved")
         backup = self.member("POST", f"servers/{saved}/os-backups", {"backup": {}})["backup"]["id"]
         eventually(lambda: self.member("GET", f"os-server-backups/{backup}")["backup"]["status"] == "available", "done")
         host = self.api.server(saved)["OS-EXT-SRV-ATTR:host"]
@@ -53,6 +53,11 @@ class OperatorTests(MemberTestCase):
         self.assertRegex(table.row("unsaved").text, rf"{host} .*Never .*{self.member.name[:8]}")
         self.assertRegex(next(row for row in table.all("tr") if row["data-key"] == saved).text, "just now|min ago")
         self.assertNotIn("Last backup", self.user.get("").text)
+        theirs = self.api("POST", f"servers/{unsaved}/os-backups", {"backup": {}})["backup"]["id"]
+        self.member.settle(unsaved)
+        pages = [self.user.get("server-backups", id=one).main for one in (backup, theirs)]
+        self.assertEqual(["Kept by The operator" in page.text for page in pages], [False, True])
+        self.assertEqual([bool(page.control("Delete")) for page in pages], [True, False])
 
         def billed():
             report = self.admin.click(self.admin.get("project-usage"), "CSV").body.decode()
@@ -171,7 +176,10 @@ class OperatorTests(MemberTestCase):
             self.addCleanup(api, "DELETE", f"os-schedules/{schedule}")
         table = self.user.get("servers", id=server, tab="backups").table("server-schedules")
         self.assertEqual([bool(table.row(name)) for name in ("own", "unrelated", "everything")], [True, False, True])
-        self.assertIsNone(table.row("everything").control("Open"))
+        page = self.user.click(table.row("everything"), "Open")
+        self.assertEqual([page.main.control(title) for title in ("Run now", "Edit", "Pause", "Delete")], [None] * 4)
+        self.assertEqual(page.errors, [])
+        self.assertIn("Snapshots of servers by the operator", self.user.get("schedules").main.row("everything").text)
         self.assertEqual(self.api.new_user().send("GET", f"servers/{server}/os-schedules").status, 404)
 
     def test_tags(self):

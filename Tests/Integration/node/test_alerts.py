@@ -10,7 +10,7 @@ import unittest.mock
 
 from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness.alert_receivers import MailServer, TokenEndpoint, Webhook
-from harness.barriers import run_workers
+from harness.barriers import fresh_report, run_workers
 from harness.compute_api import ComputeAPI, ComputeCloud
 from harness.nodes import Node
 from harness.operating import Server, make_certificate, run, scratch_directory, use_small_rings
@@ -228,7 +228,7 @@ class OffsiteAlertTests(AlertTestCase):
         # The tag does not take it out of an administrator's schedule.
         server = owner.boot(image, name="web <@all>", tags=["no-backup"])
         cloud.sql("UPDATE server SET created_at = created_at - 3 * 86400000000")
-        api.boot(image, name="new")
+        new = api.boot(image, name="new")
 
         def back_up(*words):
             ringfort("schedule", *words, "--data", cloud.data)
@@ -236,6 +236,9 @@ class OffsiteAlertTests(AlertTestCase):
             run_workers(cloud, "health-refresh")
 
         self.alert(cloud, "create", "hook", "--webhook", self.hook.url)
+        report = " ".join(fresh_report(cloud).split())
+        self.assertIn("Note: These servers have no backup schedule: new in project admin. Fix: Add a schedule", report)
+        self.assertIn("no-backup-schedule", self.checks(cloud))
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
         back_up("create", "all", "--backup", "--all-servers", "--all-projects", "--at", at, "--keep-last", 1)
         self.expect(f"backup-overdue/server {server}", FIRING)
@@ -252,3 +255,15 @@ class OffsiteAlertTests(AlertTestCase):
         back_up("set", "all", "--target", "offsite")
         self.expect("backup-overdue", OVER)
         eventually(lambda: [b["target"] for b in owner("GET", "os-server-backups")["backups"]] == ["offsite"], "pruned")
+        self.assertNotIn("no-backup-schedule", self.checks(cloud))
+
+        # A member sees the operator's schedule, but only the failures in their own project.
+        for user, failing, failures in ((api, new, []), (owner, server, [server])):
+            user.do(failing, "rescue", "RESCUE")
+            self.assertEqual(run("schedule", "run", "all", "--data", cloud.data).returncode, 1)
+            (shown,) = owner("GET", "os-schedules")["schedules"]
+            self.assertEqual([one["subject_id"] for one in shown["failures"]], failures)
+            self.assertEqual(shown["status"], "failed" if failures else "active")
+            self.assertEqual(owner("GET", f"os-schedules/{shown['id']}")["schedule"], shown)
+        self.assertEqual(owner.status("GET", f"os-schedules/{shown['id']}/runs"), 403)
+        self.assertIn(f"all for web <@all> in project {owner.name}", " ".join(fresh_report(cloud).split()))

@@ -4,6 +4,8 @@ package enum BackupProperty {
     package static let protected = "ringfort:protected"
     /// Shown while a backup is locked at its target.
     package static let lockedUntil = "ringfort:locked_until"
+    /// Shown as `true` for an `OperatorBackup`.
+    package static let isOperators = "ringfort:is_operators"
     package static let verifiedAt = "ringfort:verified_at"
     package static let damaged = "ringfort:damaged"
     /// `true` lets a new volume have zeros for the damaged chunks of its backup.

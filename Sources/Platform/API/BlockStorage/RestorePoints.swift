@@ -54,6 +54,8 @@ package struct RestorePointView: VolumeData {
     /// `nil` unless it is locked now.
     package var lockedUntil: Int64?
     package var isProtected = false
+    /// True for an `OperatorBackup`, and otherwise `nil`.
+    @Field(.omitsNil) package var isOperators: Bool?
     /// The last `DiskRestore` that it has accepted.
     package var restoreID: String?
     /// The compute service's description of the server.

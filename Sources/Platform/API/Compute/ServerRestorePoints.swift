@@ -38,6 +38,8 @@ package struct ServerPointView: Document {
     @Field([.omitsUnset, .time(.secondsWithZone)]) package var verifiedAt: Moment?
     @Field([.omitsUnset, .time(.secondsWithZone)]) package var lockedUntil: Moment?
     @Field(.omitsUnset) package var protected: Bool?
+    /// True for an `OperatorBackup`, and otherwise `nil`.
+    @Field(.omitsNil) package var isOperators: Bool?
 
     package init() {}
 }

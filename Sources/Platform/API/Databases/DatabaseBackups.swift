@@ -51,6 +51,8 @@ package struct DatabaseBackupView: Document {
     package var created = Moment.blank
     package var updated = Moment.blank
     @Field(.omitsNil) package var fault: String?
+    /// True for an `OperatorBackup`, and otherwise `nil`.
+    @Field(.omitsNil) package var isOperators: Bool?
 
     package init() {}
 

@@ -309,7 +309,8 @@ package struct RestorePointClient {
 
 extension ServerPointView {
     fileprivate var hold: String {
-        let reasons = [protected == true ? "protected" : nil, lockedUntil.map { "until \($0.text(.secondsWithZone))" }]
+        let lock = lockedUntil.map { "until \($0.text(.secondsWithZone))" }
+        let reasons = [isOperators == true ? "by the operator" : nil, protected == true ? "protected" : nil, lock]
             .compactMap { $0 }
         return reasons.isEmpty ? "-" : reasons.joined(separator: ", ")
     }

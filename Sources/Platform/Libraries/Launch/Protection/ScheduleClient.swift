@@ -38,7 +38,11 @@ package struct ScheduleClient {
         let schedules = received.map(\.view)
         let table = try session.table(
             [Self.headings] + schedules.map(\.row), ownedBy: schedules.map(\.projectID), in: session.scope)
-        return CommandResult(.array(received.map(\.document)), table: table, notes: schedules.flatMap(\.problems))
+        let owners = schedules.filter(isOperators).map {
+            "\($0.name) is the operator's schedule. Only an administrator can change it."
+        }
+        let notes = owners + schedules.flatMap(\.problems)
+        return CommandResult(.array(received.map(\.document)), table: table, notes: notes)
     }
 
     /// Returns when the run has ended.
@@ -66,8 +70,15 @@ package struct ScheduleClient {
         return (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(zone)"
     }
 
+    /// Whether the user only sees it.
+    private func isOperators(_ schedule: ScheduleView) -> Bool { schedule.allProjects && !session.isAdministrator }
+
+    /// The project's own schedule comes before the operator's of the same name.
     private func id(_ name: String) throws -> ScheduleID {
-        try session.choose(name, among: all().map { ($0.view.id, $0.view.name, $0.view.projectID) }, "schedule")
+        let schedules = try all().map(\.view)
+        let own = schedules.filter { !isOperators($0) }
+        let candidates = own.contains { $0.name == name } ? own : schedules
+        return try session.choose(name, among: candidates.map { ($0.id, $0.name, $0.projectID) }, "schedule")
     }
 
     private func all() throws -> [Received<ScheduleView>] {

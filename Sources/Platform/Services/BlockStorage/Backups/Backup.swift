@@ -91,6 +91,7 @@ extension BackupView {
         metadata = backup.metadata
         let lockedUntil = backup.isLocked(world) ? backup.lockedUntil : nil
         metadata[BackupProperty.lockedUntil] = lockedUntil.map { Moment($0).text(.secondsWithZone) }
+        metadata[BackupProperty.isOperators] = backup.userID == OperatorBackup.user ? "true" : nil
         metadata[BackupProperty.damaged] = backup.isDamaged ? "true" : nil
         metadata[BackupProperty.verifiedAt] = backup.verifiedAt.map { Moment($0).text(.secondsWithZone) }
         if backup.jobID != nil { metadata["ringfort:progress"] = "\(backup.percent)%" }

@@ -117,6 +117,7 @@ extension RestorePointView {
         verifiedAt = point.verifiedAt
         lockedUntil = point.isLocked(world) ? point.lockedUntil : nil
         isProtected = point.isProtected
+        isOperators = point.userID == OperatorBackup.user ? true : nil
         restoreID = point.restoreID
         target = point.archive.map { $0.target ?? BackupTargetView.local }
         parts = point.parts.map { part in

@@ -45,7 +45,16 @@ struct RestorePointHandlers: Sendable {
         return point
     }
 
-    private func show(_ call: Call) throws -> ServerPointView { try ServerPointView(find(call)) }
+    private func show(_ call: Call) throws -> ServerPointView {
+        let point = try find(call)
+        return try context.read { try view(point, in: $0) }
+    }
+
+    private func view(_ point: RestorePointView, in rows: SQLConnection) throws -> ServerPointView {
+        var view = try ServerPointView(point)
+        if try ScheduleRun.isOperators(point, in: rows) { view.isOperators = true }
+        return view
+    }
 
     private func list(_ call: Call, _ given: ServerPointQuery) throws -> Paged<ServerPointView> {
         let limit = min(given.limit.flatMap { $0 == 0 ? nil : $0 } ?? .max, ServerLimits.maxItems)
@@ -65,7 +74,8 @@ struct RestorePointHandlers: Sendable {
         }
         query.list.page.marker = given.marker
         query.list.page.limit = limit
-        let views = try volumes(call).restorePoints(query).map { try ServerPointView($0) }
+        let points = try volumes(call).restorePoints(query)
+        let views = try context.read { rows in try points.map { try view($0, in: rows) } }
         return Paged(views, next: views.count == limit ? views.last?.id.text : nil, call)
     }
 
@@ -114,7 +124,7 @@ struct RestorePointHandlers: Sendable {
         else {
             throw Fault.conflict("Instance \(point.serverID) is being rolled back or rebuilt.").with(ServerFault.busy)
         }
-        if kind == .backup, try context.read({ try ScheduleRun.isOperators(point, in: $0) }) {
+        if try context.read({ try ScheduleRun.isOperators(point, in: $0) }) {
             try OperatorBackup.requireAccess(call, toBackupOf: OperatorBackup.user)
         }
         try volumes(call).delete(RestorePointView.self, point.id, isForced: query.force)

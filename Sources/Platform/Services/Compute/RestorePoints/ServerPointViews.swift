@@ -28,6 +28,7 @@ extension ServerPointView {
         guard point.kind == .backup else { return }
         target = point.target
         protected = point.isProtected
+        isOperators = point.isOperators
         lockedUntil = point.lockedUntil.map { Moment($0) }
         progress = point.condition == .busy ? point.percent : nil
         verifiedAt = point.verifiedAt.map { Moment($0) }

@@ -8,15 +8,11 @@ import Timetables
 struct CoverageCheck {
     /// What lacks protection.
     struct Gaps {
+        /// In projects that no backup schedule applies to.
+        var neverScheduled: [ScheduleSubject] = []
+        /// Left out by the backup schedules of their project, or by those for all projects.
         var unscheduled: [ScheduleSubject] = []
         var overdue: [ScheduleSubject] = []
-    }
-
-    /// A project, as the identity service shows it.
-    private struct NamedProject: Document {
-        static let envelope: Envelope = "project"
-
-        var name = ""
     }
 
     let context: Context
@@ -38,6 +34,8 @@ struct CoverageCheck {
                 + "--keep-daily 7`). Give what needs none the tag `\(Schedule.exemptionTag)`, "
                 + "or for a volume the property `\(Schedule.exemptionTag)=true`."
             let findings = [
+                // Unlike those that begin with `backup-`, it raises no alert: each server of a new cloud would send one.
+                note("no-backup-schedule", "no backup schedule", gaps.neverScheduled, fix: "Add " + schedule),
                 note(
                     "backup-unscheduled", "no backup schedule", gaps.unscheduled, fix: "Add or resume " + schedule),
                 note(
@@ -66,18 +64,12 @@ struct CoverageCheck {
 
     /// Such as `web in project shop`. Namesakes also get their ids.
     func labels(of all: [ScheduleSubject]) -> [String] {
-        let projects = Dictionary(uniqueKeysWithValues: Set(all.map(\.projectID)).map { ($0, name(ofProject: $0)) })
+        let projects = context.names(ofProjects: all.map(\.projectID))
         let labels = all.map { "\($0.name) in project \(projects[$0.projectID] ?? $0.projectID)" }
         let counts = Dictionary(labels.map { ($0, 1) }, uniquingKeysWith: +)
         return zip(all, labels).map { subject, label in
             (counts[label] == 1 ? label : "\(label) (\(subject.id))").withoutControlCharacters
         }
-    }
-
-    /// The id if the identity service does not give the name.
-    private func name(ofProject id: String) -> String {
-        let answer = try? context.service("identity").send("GET", ["v3", "projects", id], as: .nova, requestID: "")
-        return (try? answer?.view(NamedProject.self).name) ?? id
     }
 
     func gaps() throws -> Gaps {
@@ -90,9 +82,8 @@ struct CoverageCheck {
         for subject in subjects {
             let nearby = ofCloud + byProject[subject.projectID, default: []]
             let own = nearby.filter { $0.covers(subject) }
-            // Where nobody has begun to schedule backups, `backup-overdue` is early enough.
-            if !nearby.isEmpty, !subject.isExempt || !own.isEmpty, own.allSatisfy({ $0.isPaused == true }) {
-                gaps.unscheduled.append(subject)
+            if !subject.isExempt || !own.isEmpty, own.allSatisfy({ $0.isPaused == true }) {
+                if nearby.isEmpty { gaps.neverScheduled.append(subject) } else { gaps.unscheduled.append(subject) }
             }
             let offsite = own.filter { $0.target != BackupTargetView.local }
             if offsite.isEmpty, subject.isExempt { continue }
@@ -108,5 +99,24 @@ struct CoverageCheck {
             return !ids.contains { newest[$0, default: .min] >= since }
         }.map(\.subject)
         return gaps
+    }
+}
+
+/// A project, as the identity service shows it.
+private struct NamedProject: Document {
+    static let envelope: Envelope = "project"
+
+    var name = ""
+}
+
+extension Context {
+    /// By id. A project whose name the identity service does not give is left out.
+    func names(ofProjects ids: [String]) -> [String: String] {
+        var names: [String: String] = [:]
+        for id in Set(ids) {
+            let response = try? service("identity").send("GET", ["v3", "projects", id], as: .nova, requestID: "")
+            names[id] = try? response?.view(NamedProject.self).name
+        }
+        return names
     }
 }

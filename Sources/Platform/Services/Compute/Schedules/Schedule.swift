@@ -76,9 +76,11 @@ struct ScheduleRun: Record {
     /// A repeated attempt finds the product by it.
     func productName(in schedule: Schedule) -> String { RestorePointHandlers.name(schedule.name, at: createdAt, id) }
 
-    /// Whether a schedule for all projects has made it. Those of release 1.0 do not record `OperatorBackup.user`.
+    /// Whether it is an `OperatorBackup`. Only its run shows that for one from release 1.0's schedule for all projects.
     static func isOperators(_ backup: RestorePointView, in rows: SQLConnection) throws -> Bool {
-        try count(
+        guard backup.kind == .backup else { return false }
+        if backup.isOperators == true { return true }
+        return try count(
             where:
                 "schedule_id IN (SELECT id FROM schedule WHERE scope = 'cloud') AND subject_id = ? AND product_id = ?",
             [backup.serverID.sql, backup.id.sql], in: rows) > 0
@@ -102,8 +104,10 @@ struct ScheduleRun: Record {
             }
             outcome.gauges[.failedSchedules] = Double(failed.count)
             guard let newest = failed.first?.run else { return }
+            let projects = context.names(ofProjects: failed.map(\.project))
             let names = failed.map { run, schedule, project in
-                "\(schedule.name) for \(run.subjectName) in project \(project)".withoutControlCharacters
+                "\(schedule.name) for \(run.subjectName) in project \(projects[project] ?? project)"
+                    .withoutControlCharacters
             }
             let subjects = zip(failed, names).map { failure, name in
                 Finding.Subject(

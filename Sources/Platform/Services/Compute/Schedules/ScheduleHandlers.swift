@@ -24,17 +24,34 @@ struct ScheduleHandlers: Sendable {
         ]
     }
 
+    /// A schedule that the caller may change, and whose runs they may list.
     private func find(_ call: Call, in rows: SQLConnection) throws -> Schedule {
+        let schedule = try findVisible(call, in: rows)
+        guard call.isAdmin || schedule.scope != .cloud else {
+            throw Fault(403, "This schedule is the operator's. Only an administrator can manage it.")
+        }
+        return schedule
+    }
+
+    private func findVisible(_ call: Call, in rows: SQLConnection) throws -> Schedule {
         guard let schedule = try Schedule.find(call.pathID("schedule"), in: rows),
-            try call.isAdmin || schedule.projectID == call.projectID && schedule.scope != .cloud
+            try call.isAdmin || schedule.projectID == call.projectID || schedule.scope == .cloud
         else { throw Fault.notFound("Schedule", call["schedule"]) }
         return schedule
+    }
+
+    /// Members see a schedule for all projects, but nothing about its runs for other projects.
+    private func view(_ schedule: Schedule, _ call: Call, in rows: SQLConnection) throws -> ScheduleView {
+        let now = context.world.now
+        guard !call.isAdmin, schedule.scope == .cloud else { return try ScheduleView(schedule, at: now, in: rows) }
+        let project = try call.projectID
+        return try ScheduleView(schedule, seenBy: project, at: now, in: rows) { try $0.owner(in: rows) == project }
     }
 
     private func lock(_ call: Call) throws -> Lock { .project(try context.read { try find(call, in: $0).projectID }) }
 
     private func show(_ call: Call) throws -> ScheduleView {
-        try context.read { try ScheduleView(find(call, in: $0), at: context.world.now, in: $0) }
+        try context.read { try view(findVisible(call, in: $0), call, in: $0) }
     }
 
     private func delete(_ call: Call) throws -> NoContent {
@@ -49,10 +66,9 @@ struct ScheduleHandlers: Sendable {
         }
         return try context.read { rows in
             let filter = Page.Filter("project_id", is: project)
-            let schedules = try Schedule.all(where: "\(filter.sql) ORDER BY name, id", filter.values, in: rows)
-            return try schedules.filter { call.isAdmin || $0.scope != .cloud }.map {
-                try ScheduleView($0, at: context.world.now, in: rows)
-            }
+            let condition = call.isAdmin ? filter.sql : "(\(filter.sql)) OR scope = 'cloud'"
+            let schedules = try Schedule.all(where: "\(condition) ORDER BY name, id", filter.values, in: rows)
+            return try schedules.map { try view($0, call, in: rows) }
         }
     }
 
@@ -66,11 +82,9 @@ struct ScheduleHandlers: Sendable {
             let schedules = try Schedule.all(
                 where: "project_id = ? OR scope = 'cloud' ORDER BY name", [.text(server.projectID)], in: rows)
             return try schedules.filter { $0.covers(subject) }.map { schedule -> ScheduleView in
-                var view = try ScheduleView(schedule, at: context.world.now, in: rows)
-                view.projectID = server.projectID
-                view.failures.removeAll { $0.subjectID != subject.id }
-                view.status = view.paused ? .paused : view.failures.isEmpty ? .active : .failed
-                return view
+                try ScheduleView(schedule, seenBy: server.projectID, at: context.world.now, in: rows) { run in
+                    run.subjectID == subject.id
+                }
             }
         }
     }

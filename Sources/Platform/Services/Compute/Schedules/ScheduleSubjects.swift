@@ -145,7 +145,12 @@ extension ScheduleRun {
     /// The project of its subject.
     func projectID(in schedule: Schedule, _ rows: SQLConnection) throws -> String {
         guard schedule.scope == .cloud else { return schedule.projectID }
-        return try key?.projectID ?? Server.find(ServerID(subjectID), in: rows)?.projectID ?? schedule.projectID
+        return try owner(in: rows) ?? schedule.projectID
+    }
+
+    /// The project of its subject, for a run of a schedule for all projects. `nil` if the server is gone.
+    func owner(in rows: SQLConnection) throws -> String? {
+        try key?.projectID ?? Server.find(ServerID(subjectID), in: rows)?.projectID
     }
 }
 

@@ -4,6 +4,18 @@ import ServiceAPI
 import Timetables
 
 extension ScheduleView {
+    /// What one project learns of a schedule: only the failures that concern it.
+    init(
+        _ schedule: Schedule, seenBy project: String, at now: Int64, in rows: SQLConnection,
+        failures isShown: (ScheduleRun) throws -> Bool
+    ) throws {
+        try self.init(schedule, at: now, in: rows)
+        let failed = try schedule.runs(.failed, in: rows).filter(isShown)
+        projectID = project
+        failures = failed.prefix(ScheduleRunView.maxShown).map { ScheduleRunView($0) }
+        status = paused ? .paused : failed.isEmpty ? .active : .failed
+    }
+
     init(_ schedule: Schedule, at now: Int64, in rows: SQLConnection) throws {
         let unfinished = try ScheduleRun.count(
             where: "schedule_id = ? AND status IN ('waiting', 'running')", [schedule.id.sql], in: rows)

@@ -55,6 +55,7 @@ struct Backup: Owned {
         view.projectID = projectID
         view.instanceID = instanceID
         view.parentID = parentID
+        view.isOperators = userID == OperatorBackup.user ? true : nil
         view.datastore = version.reference
         view.status = status.rawValue.uppercased()
         view.size = Double(gibibytesIn: usedBytes)
