@@ -64,12 +64,13 @@ planted-cloud:
 	python3 -B Tests/Simulate/planted_cloud.py $(ARGS)
 
 # A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default 1.0.0.
-# Then today's program opens documents that only the first release accepted.
+# So does one store in MinIO's place. Then today's program opens documents that only the first release accepted.
 PREVIOUS ?= 27c2cfc9
 upgrade: release
-	scripts/install-dependencies test
+	scripts/install-dependencies ci
 	previous=$$(scripts/build-previous $(PREVIOUS)) && cd Tests/Integration && \
-		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_upgrade
+		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_upgrade releases.test_minio_upgrade \
+		releases.test_upgrade_finish.FinishTests.test_nodes_of_1_0_follow_the_first_upgraded_node_to_their_own_level
 	previous=$$(scripts/build-previous 948b7b5) && cd Tests/Integration && \
 		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest s3_api.test_s3_documents.StoredDocumentTests
 
