@@ -12,6 +12,10 @@ extension OperatorSimulation {
             return send(.removePolicy(name: "second"))
         }
         let (device, node) = (world.pick(map.devices), world.pick(map.nodes))
+        // Only a disk that a node has already can get copies before the node has the new map.
+        if hasLateMaps, world.chance(0.5) {
+            return send(.setWeight(id: device.id, weight: world.pick([10, 100, 400])))
+        }
         let empty = map.devices.filter { $0.state == .draining }
         switch world.pick(0..<20) {
         case ..<3: return map.devices.count < 7 && addDevice(to: node.name)

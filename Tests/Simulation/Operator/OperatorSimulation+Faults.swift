@@ -14,7 +14,7 @@ extension OperatorSimulation {
             { [self] in $0.pause(for: duration) }, cutOff, fill, pauseDisk, startWithoutDisk, rot, killDisk, killNodes,
         ]
         let kinds = all.filter { _ in world.chance(0.4) }
-        if hasBusyDisks { keepDisksBusy() }
+        if hasBusyDisks || hasLateMaps { keepDisksBusy() }
         repeatWhileLoading(every: 200_000...5_000_000) { [self] in
             guard !kinds.isEmpty, case let node = world.pick(nodes), node.running != nil, !node.disks.isEmpty else {
                 return
@@ -84,11 +84,14 @@ extension OperatorSimulation {
         world.after(duration, in: outside) { node.setFree(nil) }
     }
 
-    /// Each job of a disk is slow, and one pass of the replicators follows the other.
+    /// One pass of the replicators follows the other, on slow disks.
+    ///
+    /// Slow jobs make a pass outlast its rings. With slow commits instead, a whole pass of one node fits between
+    /// another's decision to drop a copy and the commit that drops it.
     private func keepDisksBusy() {
         repeatWhileLoading(every: 100_000...400_000) { [self] in
             for node in nodes {
-                node.jobTime = 1_000...300_000
+                if hasLateMaps { node.hasSlowDisks = true } else { node.jobTime = 1_000...300_000 }
                 node.running?.services.catchUp()
             }
         }

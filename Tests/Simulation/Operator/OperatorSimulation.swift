@@ -23,6 +23,8 @@ package final class OperatorSimulation: SeededRun {
     let isCalm: Bool
     /// Whether the rings change in the middle of the replicators' passes.
     let hasBusyDisks: Bool
+    /// Whether nodes with different rings hand an only copy to each other: maps arrive late, and commits are slow.
+    let hasLateMaps: Bool
 
     /// The newest map. Its agreement has a simulation of its own.
     private(set) var map: ClusterMap
@@ -64,9 +66,10 @@ package final class OperatorSimulation: SeededRun {
         world = World(seed: seed)
         network = Network(world)
         timeline = Timeline(world, report)
-        replicas = world.pick([1, 1, 2, 3, 3])
-        isCalm = world.chance(0.06)
-        hasBusyDisks = seed % 8 == 7
+        hasBusyDisks = seed % 16 == 7
+        hasLateMaps = seed % 16 == 15
+        replicas = hasLateMaps ? 1 : world.pick([1, 1, 2, 3, 3])
+        isCalm = world.chance(hasLateMaps ? 0 : 0.06)
         let devices = replicas + (isCalm ? 3 : world.pick([0, 0, 1, 2]))
         var builder = try RingBuilder(partPower: 5, replicas: Double(replicas), minPartHours: 1)
         for id in 0..<devices {
@@ -127,7 +130,8 @@ package final class OperatorSimulation: SeededRun {
         Remains.keep(self)
         start(nodes[0])
         settleLater()
-        for _ in 0..<world.pick([0, 0, 1, 2, 2]) { addNode(devices: isCalm ? 3 : world.pick(1...2)) }
+        let joiners = hasLateMaps ? 2 : world.pick([0, 0, 1, 2, 2])
+        for _ in 0..<joiners { addNode(devices: isCalm ? 3 : world.pick(1...2)) }
         try waitUntilSettled()
         try createContainers()
         isLoading = true
@@ -227,7 +231,8 @@ package final class OperatorSimulation: SeededRun {
 
     /// A node follows the map a moment later, if it can reach the others.
     func tell(_ node: SimulatedNode) {
-        world.after(world.microseconds(1_000...(world.chance(0.1) ? 6_000_000 : 500_000)), in: outside) { [self] in
+        let isLate = world.chance(hasLateMaps && isLoading ? 0.5 : 0.1)
+        world.after(world.microseconds(1_000...(isLate ? 6_000_000 : 500_000)), in: outside) { [self] in
             guard node.running != nil, node.rings.version < map.version else { return }
             let isInformed = nodes.contains {
                 $0.decided?.version == map.version && network.answers($0.number, to: node.number)
