@@ -10,6 +10,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPY, BUILD = ROOT / ".build/planted/source", ROOT / ".build/planted/build"
@@ -557,6 +558,18 @@ def look(number, seeds, options, first=1):
     return re.search(r"^seed (\d+): (.*)$", found.stdout, re.M) if found.returncode != 0 else None
 
 
+def verdict(number, seeds):
+    """Whether the simulation finds one of the bugs, and its row of the table."""
+    name = BUGS[number - 1][0]
+    chosen = next((value for start, value in OPTIONS.items() if name.startswith(start)), ())
+    found = look(number, seeds, chosen)
+    if not found:
+        return False, f"| {name} | none | not seen in {seeds} seeds |"
+    if unplanted := look(0, 1, chosen, first=found[1]):
+        return False, f"| {name} | {found[1]} | a check fails without any of the bugs: {unplanted[2]} |"
+    return True, f"| {name} | {found[1]} | {found[2][:160]} |"
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--only", help="a regular expression that the names of the bugs must contain")
@@ -576,16 +589,11 @@ def main():
     build()
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")
-    for number, (name, *_) in enumerate(BUGS, 1):
-        if options.only and not re.search(options.only, name):
-            continue
-        chosen = next((value for start, value in OPTIONS.items() if name.startswith(start)), ())
-        found = look(number, options.seeds, chosen)
-        if found and (unplanted := look(0, 1, chosen, first=found[1])):
-            sys.exit(f"planted: a check fails without any of the bugs, {unplanted[0]}")
-        missed += found is None
-        seed, words = found.groups() if found else ("none", f"not seen in {options.seeds} seeds")
-        print(f"| {name} | {seed} | {words[:160]} |", flush=True)
+    numbers = [number for number, (name, *_) in enumerate(BUGS, 1) if re.search(options.only or "", name)]
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for is_found, row in pool.map(lambda number: verdict(number, options.seeds), numbers):
+            missed += not is_found
+            print(row, flush=True)
     sys.exit(1 if missed else 0)
 
 
