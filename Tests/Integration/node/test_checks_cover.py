@@ -42,7 +42,7 @@ NO_NODE += tuple(f"Operator/ObjectClient/{part}/" for part in ("Imports", "MC", 
 # They call the node itself, or an address of a user's, who gets the error.
 NOT_OUTSIDE = ("Platform/Services/Dashboard/Web/Loopback", "Platform/Assemblies/OrchestrationAssembly")
 
-WORKER = re.compile(r'\b(?:WorkerControl\(name: |Chore\(|PeriodicTask\()"([a-z-]+)"')
+WORKER = re.compile(r'\b(?:WorkerControl\(name: |\w*Chore\(|PeriodicTask\()"([a-z-]+)"')
 # Hypervisors and control nodes watch the chores of these folders as they start them.
 OF_OTHER_NODES = ("Platform/Host/", "Platform/Assemblies/Host/", "Platform/Runtime/Cluster/")
 # A node has these only with another role or option.
