@@ -148,7 +148,7 @@ class SnapshotCommandTests(CommandTestCase):
         self.json(*create, "--keep-last", "2", "--on", "sat-sun", "--time-zone", "Europe/Dublin")
         self.refused("already has a schedule", *create, "--keep-last", "1")
         change = ("schedule", "set", "yearly", "--bucket", self.name)
-        self.refused("at least one of --keep-last", *change, "--keep-last", "0", status=64)
+        self.refused("at least one of --keep-last", *change, "--keep-last", "0")
         self.assertEqual(self.schedule("pause", "yearly")["next_run"], None)
         self.snapshot("create", "mine")
         taken = [self.schedule("run", "yearly")["name"] for _ in range(3)]
