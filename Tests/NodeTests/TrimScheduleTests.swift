@@ -6,7 +6,11 @@ struct TrimScheduleTests {
     private static let second: UInt64 = 1_000_000_000
 
     /// The seconds at which a process trims in its first five minutes. A trim leaves 10 MiB.
-    private func trims(cores: Double, growthPerCheck: Int, trimMilliseconds: UInt64 = 1) -> [UInt64] {
+    ///
+    /// - Parameter stalled: the second at which a trim takes half a second.
+    private func trims(
+        cores: Double, growthPerCheck: Int, trimMilliseconds: UInt64 = 1, stalled: UInt64? = nil
+    ) -> [UInt64] {
         var schedule = TrimSchedule(now: 0)
         var kept = 10 << 20
         var times: [UInt64] = []
@@ -15,7 +19,7 @@ struct TrimScheduleTests {
             kept += growthPerCheck
             guard schedule.isDue(now: now, cpuTime: UInt64(Double(now) * cores), kept: kept) else { continue }
             kept = 10 << 20
-            schedule.noteTrim(from: now, to: now + trimMilliseconds * 1_000_000, kept: kept)
+            schedule.noteTrim(from: now, to: now + (time == stalled ? 500 : trimMilliseconds) * 1_000_000, kept: kept)
             times.append(time)
         }
         return times
@@ -27,6 +31,10 @@ struct TrimScheduleTests {
 
     @Test func slowTrimsAreRarer() {
         #expect(trims(cores: 2, growthPerCheck: 1 << 20, trimMilliseconds: 200) == [60, 265])
+    }
+
+    @Test func oneStalledTrimDoesNotDelayTheNext() {
+        #expect(trims(cores: 2, growthPerCheck: 1 << 20, stalled: 120) == [60, 120, 180, 240, 300])
     }
 
     @Test func aLightLoadDelaysATrimOnlyByTheLastOnesRest() {

@@ -63,7 +63,7 @@ final class Heap: Sendable {
 struct TrimSchedule {
     static let checkSeconds: UInt64 = 5
     private static let busyInterval: UInt64 = 60_000_000_000
-    /// Unless the node is idle, the time between two trims is at least this multiple of what the first one took.
+    /// Unless the node is idle, a trim waits this multiple of what the quicker of the last two took.
     private static let restFactor: UInt64 = 1000
     /// A process that was stopped during a trim would otherwise rest for hours.
     private static let maxRest: UInt64 = 600_000_000_000
@@ -76,6 +76,7 @@ struct TrimSchedule {
     private var lastCheck: (time: UInt64, cpuTime: UInt64)
     private var nextWhileBusy: UInt64
     private var restEnd: UInt64 = 0
+    private var lastDuration = UInt64.max
     /// The fewest kept bytes since the last trim. Gaps smaller than a page cannot be returned.
     private var leastKept: Int?
 
@@ -101,6 +102,8 @@ struct TrimSchedule {
 
     mutating func noteTrim(from start: UInt64, to end: UInt64, kept: Int) {
         leastKept = kept
-        restEnd = end + min((end - start) * Self.restFactor, Self.maxRest)
+        // One slow trim may only have waited for the processor.
+        restEnd = end + min(min(end - start, lastDuration) * Self.restFactor, Self.maxRest)
+        lastDuration = end - start
     }
 }
