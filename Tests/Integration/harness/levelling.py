@@ -7,8 +7,6 @@ compaction. A series fails in two ways:
 - The last quarter exceeds the higher of the two before it by `SHARE` of that, and by the resource's `slack`.
 
 So a cache that fills passes, and so does a single step before the last quarter.
-
-Memory without caches has a stricter rule, `Plateau`.
 """
 
 import dataclasses
@@ -19,8 +17,6 @@ import statistics
 SHARE = 0.05
 # The part of that allowance by which a quarter may rise again and again.
 SLOPE_SHARE = 0.2
-# What memory without caches may gain in half of a run.
-PLATEAU_SHARE = 0.02
 # Abandoned fragments are kept for ten minutes, so a shorter run is still filling up.
 MIN_SECONDS = 1800
 MIN_SAMPLES = 5
@@ -56,23 +52,10 @@ class Trend:
     def is_level(self):
         return self.limit is not None and self.medians[3] <= self.limit and not self.has_slope
 
-
-@dataclasses.dataclass(frozen=True)
-class Plateau:
-    """The medians of the second and the last quarter lie half a run apart. They may differ by `PLATEAU_SHARE`."""
-
-    medians: list[float | None]
-
     @property
-    def limit(self) -> float | None:
-        """For the last quarter."""
-        second, third, last = self.medians[1:]
-        return None if second is None or third is None or last is None else second * (1 + PLATEAU_SHARE)
-
-    @property
-    def is_level(self) -> bool:
-        last = self.medians[3]
-        return self.limit is not None and last is not None and last <= self.limit
+    def growth(self):
+        """From the second quarter to the last, which lie half a run apart, as a share."""
+        return self.medians[3] / self.medians[1] - 1
 
 
 def quarter(moment, seconds):

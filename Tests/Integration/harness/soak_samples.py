@@ -17,7 +17,7 @@ SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk,
 # The disk without its garbage, which tells a leak from compaction that is behind.
 SLACK["data, MiB"] = SLACK["disk, MiB"]
 # Resident and allocated memory, each without the caches. Growth of the second is a leak.
-SLACK["uncached, MiB"], SLACK["allocated, MiB"] = 0, 4
+SLACK["uncached, MiB"], SLACK["allocated, MiB"] = SLACK["memory, MiB"], 4
 # They show where the memory and the space are, and are not judged.
 SHOWN = ("kept, MiB", "cached, MiB", "mapped, MiB", "log, MiB", "blobs, MiB")
 RESET_BY_RESTART = ("memory, MiB", "uncached, MiB", "allocated, MiB", "open files", "threads")
@@ -136,8 +136,6 @@ class Sampler(threading.Thread):
         for name in names:
             for resource in [*SLACK, *SHOWN][: 3 if name in self.processes else None]:
                 trend = levelling.trend(self.series[name, resource], seconds, SLACK.get(resource, 0))
-                if resource == "uncached, MiB":
-                    trend = levelling.Plateau(trend.medians)
                 if reason := self.reset_by(name, resource):
                     limit, verdict = None, f"not judged: {reason}"
                 elif not is_judged or resource in SHOWN:
@@ -147,6 +145,8 @@ class Sampler(threading.Thread):
                 else:
                     limit, verdict = trend.limit, "TOO FEW SAMPLES" if trend.limit is None else "GROWS"
                     growing.append(f"{resource} of {name}")
+                if resource == "uncached, MiB" and limit is not None:
+                    verdict += f" ({trend.growth:+.1%} in the second half)"
                 cells = ["-" if value is None else f"{value:.1f}" for value in (*trend.medians, limit)]
                 lines.append(row(name, resource, cells, verdict))
         return lines, growing

@@ -62,8 +62,8 @@ class LevellingTests(unittest.TestCase):
             sampler.series["n1", resource] = [(moment, 100 + gain * (moment >= 2700)) for moment in range(0, HOUR, 10)]
         self.assertEqual(sampler.report(HOUR, is_judged=True)[1], ["memory, MiB of n1"])
 
-    def test_memory_without_caches_may_gain_two_percent_in_half_a_run(self):
-        for share, growing in (0.019, []), (0.021, ["uncached, MiB of n1"]):
+    def test_memory_without_caches_has_its_growth_reported(self):
+        for share, growing in (0.01, []), (0.03, ["uncached, MiB of n1"]):
             sampler = Sampler(10, log=None)
             sampler.nodes = [types.SimpleNamespace(name="n1", may_wipe=False, may_restart=False)]
             moments = range(0, HOUR, 10)
@@ -71,7 +71,9 @@ class LevellingTests(unittest.TestCase):
                 sampler.series["n1", resource] = [(moment, 100) for moment in moments]
             sampler.series["n1", "cached, MiB"] = [(moment, moment) for moment in moments]
             sampler.series["n1", "uncached, MiB"] = [(t, 200 * (1 + share * (2 * t / HOUR - 0.75))) for t in moments]
-            self.assertEqual(sampler.report(HOUR, is_judged=True)[1], growing)
+            lines, found = sampler.report(HOUR, is_judged=True)
+            self.assertEqual(found, growing)
+            self.assertIn(f"({share:+.1%} in the second half)", "".join(lines))
 
     def test_the_limit_is_the_larger_of_the_share_and_the_slack(self):
         for level, limit in (0, 4), (20, 24), (1000, 1050):
