@@ -11,6 +11,7 @@ import subprocess
 import threading
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 import botocore.exceptions
 from botocore.exceptions import ClientError
@@ -24,6 +25,8 @@ from harness.waiting import eventually
 
 # For background work, while faults go on.
 DEADLINE_SECONDS = 600
+# Bodies that get a file, more than a segment of those that go into the log, and many records.
+BURST_SIZES = [1_200_000] * 16 + [200_000] * 60 + [100] * 100
 BROKEN_CONNECTION = (
     botocore.exceptions.ConnectionError,
     botocore.exceptions.HTTPClientError,
@@ -152,7 +155,7 @@ class Rounds(threading.Thread):
         return False
 
     def body(self):
-        return self.random.randbytes(self.random.choice((100, 20_000, 400_000)))
+        return self.random.randbytes(self.random.choice((100, 20_000, 200_000, 400_000)))
 
     def command(self, *words):
         def attempt():
@@ -178,6 +181,27 @@ def empty(bucket):
         return not found
 
     within_deadline(is_empty, f"the bucket {bucket.name} is empty")
+
+
+def wait_for(bucket, version, exists):
+    what = f"{version} {'arrives' if exists else 'is deleted'} at the other site"
+    within_deadline(lambda: (error_code(bucket.head_object, **version) is None) == exists, what)
+
+
+def burst(source, copy):
+    """Fills the bounded buffers and pools of a site, which the light load of the rounds would do late in the run."""
+
+    def write(number):
+        key, body = f"burst/{number}", random.randbytes(BURST_SIZES[number])
+        return {"Key": key, "VersionId": source.put_object(Key=key, Body=body)["VersionId"]}, body
+
+    def check(version, body):
+        wait_for(copy, version, True)
+        expect(copy.get_object(**version)["Body"], body, f"the other site's {version}")
+
+    with ThreadPoolExecutor(8) as pool:
+        written = list(pool.map(write, range(len(BURST_SIZES))))
+        list(pool.map(lambda pair: check(*pair), written))
 
 
 class LockRounds(Rounds):
@@ -269,6 +293,7 @@ class ReplicationRounds(Rounds):
         self.bucket = versioned(self.s3, "replicated")
         self.copy = versioned(PatientS3(self.cluster, lambda: [self.cluster.site]), "replicated")
         replicate(self.bucket, rule("offsite", "replicated"))
+        burst(self.bucket, self.copy)
 
     def round(self, name):
         written = []
@@ -295,6 +320,10 @@ class LinkRounds(Rounds):
 
     def prepare(self):
         self.sites = [PatientS3(self.cluster, lambda node=node: [node]) for node in self.cluster.linked]
+        east, west = (Bucket(site, "burst") for site in self.sites)
+        east.create_bucket()
+        burst(east, west)
+        burst(west, east)
 
     def round(self, name):
         here, there = (Bucket(site, name) for site in self.random.sample(self.sites, 2))
@@ -304,15 +333,10 @@ class LinkRounds(Rounds):
             bodies = [self.body() for _ in range(3)]
             versions = [{"Key": "key", "VersionId": source.put_object(Key="key", Body=b)["VersionId"]} for b in bodies]
             for version, body in zip(versions, bodies, strict=True):
-                self.wait_for(copy, version, True)
+                wait_for(copy, version, True)
                 expect(copy.get_object(**version)["Body"], body, f"the other site's {version}")
             copy.delete_object(**versions[0])
-            self.wait_for(source, versions[0], False)
-
-    @staticmethod
-    def wait_for(bucket, version, exists):
-        what = f"{version} {'arrives' if exists else 'is deleted'} at the other site"
-        within_deadline(lambda: (error_code(bucket.head_object, **version) is None) == exists, what)
+            wait_for(source, versions[0], False)
 
     def sweep(self):
         """A bucket comes back if the other site has versions of it, so each is emptied at both first."""
