@@ -256,6 +256,15 @@ class CloudSoak(Soak):
         self.survivor.run("settings", "set", "cloud.backup-images", "no")
         super().soak()
 
+    def recover(self):
+        """The samples leave the backups of the database out, so this checks that they are pruned."""
+        super().recover()
+        backups = program.ringfort_json("cloud", "backup", "list", "--data", self.survivor.data)["backups"]
+        hours = {backup["name"][: len("20270110T11")] for backup in backups}
+        # The newest three and the first of each hour. Each node can have added one since it last pruned.
+        if len(backups) > 3 + len(hours) + self.nodes:
+            self.tally.violation(f"{len(backups)} backups of the cloud's database are kept")
+
 
 class SingleSoak(Soak):
     """One disk with one copy. The faults that restart its node come after the last sample, for a sixth of the time."""

@@ -3,34 +3,52 @@
 import collections
 import contextlib
 import http.client
+import json
 import os
 import pathlib
 import re
+import subprocess
 import threading
 import time
 from collections.abc import Callable
 
 from harness import levelling
+from harness.ringfort import ringfort
 
 # What a resource may gain in the last quarter, however low its level. A disk's segments have 12 MiB.
-SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk, MiB": 32, "node files, MiB": 8}
-# The disk without its garbage, which tells a leak from compaction that is behind.
-SLACK["data, MiB"] = SLACK["disk, MiB"]
+SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "data, MiB": 32, "node files, MiB": 8}
+# Growth of the data is a leak, and growth of the backlog is compaction that is behind.
+SLACK["backlog, MiB"] = SLACK["data, MiB"]
 # Resident and allocated memory, each without the caches. Growth of the second is a leak.
 SLACK["uncached, MiB"], SLACK["allocated, MiB"] = SLACK["memory, MiB"], 4
 # They show where the memory and the space are, and are not judged.
-SHOWN = ("kept, MiB", "cached, MiB", "mapped, MiB", "log, MiB", "blobs, MiB")
+SHOWN = ("kept, MiB", "cached, MiB", "mapped, MiB", "disk, MiB", "history, MiB", "log, MiB", "blobs, MiB")
 RESET_BY_RESTART = ("memory, MiB", "uncached, MiB", "allocated, MiB", "open files", "threads")
+RESET_BY_WIPE = ("data, MiB", "backlog, MiB")
+# The store's own containers that keep what has happened for days. Each disk has one copy of them.
+HISTORY = ("audit", "cloud-backups")
+# A busy disk is compacted slowly up to this multiple of the log's live bytes: `PressureGauge.garbageWhenBehind`.
+ALLOWED_GARBAGE = 3
+IN_A_FAULT = (OSError, AttributeError, TypeError, http.client.HTTPException, AssertionError, subprocess.TimeoutExpired)
 
 
 def status_of(process, field):
     return int(re.search(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{process.process.pid}/status").read_text())[1])
 
 
+def open_files(process):
+    """Without one for each segment and run that exists. Merges make their number a sawtooth of up to an hour."""
+    paths = []
+    for link in pathlib.Path(f"/proc/{process.process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            paths.append(os.readlink(link))
+    return len(paths) - len({path for path in paths if path.endswith((".segment", ".run"))})
+
+
 def of_process(process):
     return {
         "memory, MiB": status_of(process, "VmRSS") / 1024,
-        "open files": len(os.listdir(f"/proc/{process.process.pid}/fd")),
+        "open files": open_files(process),
         "threads": status_of(process, "Threads"),
     }
 
@@ -70,17 +88,30 @@ def memory_of(metric: Callable[[str], float]) -> dict[str, float]:
     }
 
 
+def history_bytes(node):
+    shown = ringfort("usage", "--account", ".ringfort", "--json", "--data", node.data, timeout=15).stdout
+    return sum(bucket["current"]["bytes"] for bucket in json.loads(shown)["buckets"] if bucket["name"] in HISTORY)
+
+
+def space_of(metric: Callable[[str], float], used: int, history: int) -> dict[str, float]:
+    garbage, live = (metric(f"ringfort_device_{kind}_bytes") for kind in ("garbage", "live"))
+    return {
+        "disk, MiB": used / 2**20,
+        "history, MiB": history / 2**20,
+        "data, MiB": (used - garbage - history) / 2**20,
+        "backlog, MiB": max(0, garbage - ALLOWED_GARBAGE * live) / 2**20,
+    }
+
+
 def of_node(node):
-    metric = node.metrics()
-    garbage, disk = int(metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
+    metric, disk = node.metrics(), os.statvfs(node.device)
     used = (disk.f_blocks - disk.f_bfree) * disk.f_frsize
     return {
         **of_process(node),
         **memory_of(metric),
         "mapped, MiB": status_of(node, "RssFile") / 1024,
         "processes": own_processes(node),
-        "disk, MiB": used >> 20,
-        "data, MiB": (used - garbage) >> 20,
+        **space_of(metric, used, history_bytes(node)),
         "log, MiB": files_mib(node.device / "log"),
         "blobs, MiB": files_mib(node.device / "blobs"),
         # The logs of PostgreSQL and etcd fill up over many hours.
@@ -113,7 +144,7 @@ class Sampler(threading.Thread):
         """A node in a fault has no process, or a disk that is filled or unmounted."""
         for node in self.nodes:
             began = time.monotonic()
-            with contextlib.suppress(OSError, AttributeError, TypeError, http.client.HTTPException):
+            with contextlib.suppress(*IN_A_FAULT):
                 if node.is_quiet(began) and (values := of_node(node)) and node.is_quiet(began):
                     yield node.name, values
         for name, process in self.processes.items():
@@ -123,7 +154,7 @@ class Sampler(threading.Thread):
     def reset_by(self, name, resource):
         """The fault that takes this series back to its start, so that it can show no leak."""
         node = next((node for node in self.nodes if node.name == name), None)
-        if node and node.may_wipe and resource in ("disk, MiB", "data, MiB"):
+        if node and node.may_wipe and resource in RESET_BY_WIPE:
             return "wiped"
         if node and node.may_restart and resource in RESET_BY_RESTART:
             return "restarted"

@@ -2,12 +2,14 @@
 # run.py: level=ci part=store
 
 import math
+import os
 import random
+import tempfile
 import types
 import unittest
 
 from harness.levelling import idle_quarters, trend
-from harness.soak_samples import SLACK, Sampler
+from harness.soak_samples import SLACK, Sampler, open_files, space_of
 
 HOUR = 3600
 
@@ -58,7 +60,7 @@ class LevellingTests(unittest.TestCase):
         sampler = Sampler(10, log=None)
         sampler.nodes = [types.SimpleNamespace(name="n1", may_wipe=False, may_restart=False)]
         for resource in SLACK:
-            gain = 20 if resource in ("memory, MiB", "disk, MiB") else 0
+            gain = 20 if resource in ("memory, MiB", "data, MiB") else 0
             sampler.series["n1", resource] = [(moment, 100 + gain * (moment >= 2700)) for moment in range(0, HOUR, 10)]
         self.assertEqual(sampler.report(HOUR, is_judged=True)[1], ["memory, MiB of n1"])
 
@@ -74,6 +76,32 @@ class LevellingTests(unittest.TestCase):
             lines, found = sampler.report(HOUR, is_judged=True)
             self.assertEqual(found, growing)
             self.assertIn(f"({share:+.1%} in the second half)", "".join(lines))
+
+    def test_space_fails_for_a_leak_or_a_backlog_but_not_for_history(self):
+        def growing(history=0, leak=0, backlog=0):
+            """Each is in MiB an hour. The history is in the log, with all the garbage that compaction allows."""
+            found = {"data, MiB": [], "backlog, MiB": []}
+            for moment in range(0, HOUR, 10):
+                kept, leaked, behind = (rate * 2**20 * moment // HOUR for rate in (history, leak, backlog))
+                figures = {"ringfort_device_live_bytes": kept, "ringfort_device_garbage_bytes": 3 * kept + behind}
+                space = space_of(figures.get, 4 * kept + leaked + behind, kept)
+                for resource, samples in found.items():
+                    samples.append((moment, space[resource]))
+            return [name for name, samples in found.items() if not trend(samples, HOUR, SLACK[name]).is_level]
+
+        self.assertEqual(growing(history=100), [])
+        self.assertEqual(growing(history=100, leak=30), ["data, MiB"])
+        self.assertEqual(growing(history=100, backlog=30), ["backlog, MiB"])
+
+    def test_a_segment_counts_as_open_only_twice_or_deleted(self):
+        process = types.SimpleNamespace(process=types.SimpleNamespace(pid=os.getpid()))
+        before = open_files(process)
+        with tempfile.TemporaryDirectory() as folder, open(f"{folder}/1.segment", "w") as segment:
+            self.assertEqual(open_files(process), before)
+            with open(segment.name):
+                self.assertEqual(open_files(process), before + 1)
+            os.remove(segment.name)
+            self.assertEqual(open_files(process), before + 1)
 
     def test_the_limit_is_the_larger_of_the_share_and_the_slack(self):
         for level, limit in (0, 4), (20, 24), (1000, 1050):
